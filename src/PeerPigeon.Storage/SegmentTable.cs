@@ -7,7 +7,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Storage;
 
-/// <summary>A table of numbered entries, in which those that are added together share a row (docs/reference/files.md, "Segments").</summary>
+/// <summary>A table of numbered entries, in which those that are added together share a row (docs/internals/formats.md, "Segments").</summary>
 /// <remarks>
 /// A row has the number of its last entry, and rows never overlap, so an entry is in the first row at or above its number. A row with several
 /// entries is a <see cref="RowSegment"/>.

@@ -49,7 +49,7 @@ public sealed record StoreOptions
 
     /// <summary>
     /// The time after which the document is deleted unless it is written again. If null, it never expires. Each write sets it again, but
-    /// an update without one keeps the expiry.
+    /// an update without one keeps the expiry. A frozen document cannot expire.
     /// </summary>
     /// <value>More than zero, and at most 100 years.</value>
     public TimeSpan? TimeToLive
@@ -130,7 +130,10 @@ public sealed record Document(
     public ImmutableArray<PeerId> Readers { get; init; } = [];
 
     /// <summary>The versions that were written concurrently with this one and lost to it.</summary>
-    /// <remarks>The next <c>StoreAsync</c> replaces them all. Until then, <c>UpdateAsync</c> fails.</remarks>
+    /// <remarks>
+    /// The next <c>StoreAsync</c> replaces them all. Until then, <c>UpdateAsync</c> fails. Concurrent edits of a shared document conflict even if
+    /// their results are equal, because each may have added 1. A default is never listed.
+    /// </remarks>
     public ImmutableArray<Document> Conflicts { get; init; } = [];
 
     /// <summary>The expiry time in milliseconds since the Unix epoch, or null if the document never expires.</summary>

@@ -130,6 +130,6 @@ public sealed record PruneOptions
 /// <summary>The result of <see cref="IMeshStorage.PruneAsync"/>.</summary>
 /// <param name="Removed">The entries that were removed from this peer, or would be in a dry run. Shares of counters go after a grace period.</param>
 /// <param name="IsOperator">
-/// Whether this peer is in its own <c>storage.operators</c>. Other members remove owned documents only if it is in theirs.
+/// Whether this peer is an admin or in its own <c>storage.operators</c>. Other members remove owned documents only if it is an admin or in theirs.
 /// </param>
 public sealed record PruneResult(ImmutableArray<StorageShare> Removed, bool IsOperator);

@@ -46,6 +46,10 @@ public interface IMeshStorage
     Task<CatchUpState> WaitUntilCaughtUpAsync(TimeSpan timeout, CancellationToken cancellationToken = default) => Task.FromResult(CatchUp);
 
     /// <summary>Waits until other members have stored on disk every write and deletion that has completed on this peer.</summary>
+    /// <remarks>
+    /// It covers this bucket, including the changes from before a restart. A leaf cannot rely on other leaves for copies. Asking for more than three
+    /// permanently raises the number of custodians of this peer's private documents. The call fails if a document has already expired on arrival.
+    /// </remarks>
     /// <param name="members">The number of members required, from 1 to 1,000. Only members with a state directory count.</param>
     /// <param name="timeout">The maximum time to wait, at most one day.</param>
     /// <param name="cancellationToken">Cancels the wait.</param>
@@ -84,10 +88,15 @@ public interface IMeshStorage
     Task<Document> StoreDefaultAsync<T>(string name, T value, StoreOptions? options = null, CancellationToken cancellationToken = default);
 
     /// <summary>Reads a document. While the peer is joining its network, a read that finds nothing waits until it has caught up.</summary>
+    /// <remarks>
+    /// A private document that this peer does not store is requested from its holders. The call fails with <c>busy</c> if none answers within
+    /// 5 seconds. A peer without any link reports such a document as absent.
+    /// </remarks>
     /// <returns>The document, or null if it does not exist or was deleted.</returns>
     /// <exception cref="MeshException">
     /// <see cref="MeshErrors.BadKey"/>; <see cref="MeshErrors.NotReadable"/>: the document is encrypted for other peers;
-    /// <see cref="MeshErrors.Busy"/>: the document is large and some of its parts have not arrived yet, or catching up takes minutes.
+    /// <see cref="MeshErrors.Busy"/>: the document is large and some of its parts have not arrived yet, or catching up takes minutes;
+    /// <c>network_changed</c>: the home network changed while the read waited.
     /// </exception>
     Task<Document?> GetAsync(string name, DocumentOptions? options = null, CancellationToken cancellationToken = default);
 
@@ -117,7 +126,11 @@ public interface IMeshStorage
     Task<DocumentUpdate> UpdateAsync(
         string name, Func<JToken?, JToken?> change, StoreOptions? options = null, CancellationToken cancellationToken = default);
 
-    /// <summary>Updates a document as a <typeparamref name="T"/>, and keeps the stored fields that this type does not know.</summary>
+    /// <summary>
+    /// Updates a document as a <typeparamref name="T"/>, and keeps the stored fields that this type does not know, at every depth. A changed list
+    /// item inherits those of the former item that it most resembles, or else of the item at its position if no item was added, removed or moved.
+    /// To inherit nothing, remove the item in one update and add the new one in the next.
+    /// </summary>
     /// <inheritdoc cref="UpdateAsync(string, Func{JToken?, JToken?}, StoreOptions?, CancellationToken)" />
     /// <exception cref="MeshException"><see cref="MeshErrors.NotFound"/>: there is no such document, and the type cannot be null.</exception>
     /// <exception cref="Newtonsoft.Json.JsonException">The stored value cannot be converted to that type.</exception>
@@ -141,10 +154,15 @@ public interface IMeshStorage
     /// <summary>
     /// Revokes a peer's read access to a private document. The peer keeps what it has already read or stored, but cannot read later versions.
     /// </summary>
+    /// <remarks>
+    /// A revocation wins over a concurrent grant. A restored backup may lack a revocation, so a restarted owner sends no new versions of documents
+    /// with other readers until it has synchronized.
+    /// </remarks>
     /// <exception cref="MeshException">See <see cref="GrantAsync"/> for the error codes.</exception>
     Task<Document> RevokeAsync(string name, PeerId reader, CancellationToken cancellationToken = default);
 
     /// <summary>Lists one page of documents, ordered by name.</summary>
+    /// <remarks>It includes only the private documents that this peer stores. While the peer is joining, the list can be incomplete.</remarks>
     /// <exception cref="MeshException"><see cref="MeshErrors.BadKey"/>: <see cref="DocumentQuery.After"/> is not a valid name.</exception>
     Task<DocumentPage> ListAsync(DocumentQuery? query = null, CancellationToken cancellationToken = default);
 
@@ -197,7 +215,8 @@ public interface IMeshStorage
 
     /// <summary>Removes the documents and counter shares that departed members have left behind. Counters keep their values.</summary>
     /// <remarks>
-    /// Other members remove the documents only if they list this peer in <c>storage.operators</c>. An owner that returns restores its documents.
+    /// Other members remove the documents only if they list this peer in <c>storage.operators</c>, or if it is an admin of a managed network.
+    /// An owner that returns restores its documents.
     /// This peer absorbs the shares of counters after a grace period, so additions that it has not received yet still count.
     /// </remarks>
     /// <exception cref="MeshException">

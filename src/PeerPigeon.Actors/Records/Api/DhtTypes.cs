@@ -16,7 +16,10 @@ public sealed record DhtPutOptions
     /// <summary>
     /// The storage space, named as in PeerPigeon 1.1.3. <see cref="RecordSpace.Private"/> and <see cref="RecordSpace.Frozen"/> create an owned key.
     /// </summary>
-    /// <remarks>A private record is encrypted for this peer and its <see cref="Readers"/>.</remarks>
+    /// <remarks>
+    /// A private record is encrypted for this peer and its <see cref="Readers"/>. A frozen record cannot have readers, and its key can be reused
+    /// 24 hours after its deletion or last publication. A peer with an explicit id cannot own keys.
+    /// </remarks>
     public RecordSpace Space { get; init; }
 
     /// <summary>

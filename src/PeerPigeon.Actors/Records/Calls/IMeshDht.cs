@@ -24,6 +24,10 @@ public interface IMeshDht
     ImmutableArray<long> GetShards() => [];
 
     /// <summary>Writes a value. Completes when the members responsible for the key have responded.</summary>
+    /// <remarks>
+    /// The call fails with <c>conflict</c> if this peer holds a simultaneous or future-dated write that wins, if the frozen key was deleted, or if
+    /// the record shows that this peer's clock is more than 5 minutes wrong.
+    /// </remarks>
     /// <returns>
     /// The result, with the number of other members that acknowledged a replica. With <c>n</c> replicas, the value survives the simultaneous loss of
     /// any <c>n</c> of those <c>n</c> + 1 peers and their data. The remaining members restore three replicas after about 30 seconds. A member with a
