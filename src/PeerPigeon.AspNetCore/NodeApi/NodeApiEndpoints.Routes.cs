@@ -2,7 +2,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.AspNetCore;
 
-// All routes. The OpenAPI document and docs/reference/http-api.md are generated from this table. Building it must not read a field,
+// All routes. The OpenAPI document, also docs/reference/openapi.json, is generated from this table. Building it must not read a field,
 // because Describe builds it without a peer.
 internal sealed partial class NodeApiEndpoints
 {

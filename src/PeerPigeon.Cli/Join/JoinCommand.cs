@@ -338,7 +338,7 @@ internal static class JoinCommand
             "network            name",
             "fallback           allow: true or false",
             "dhtPut             key, value; dhtGet, dhtDelete and dhtSubscribe need only key",
-            "docs/reference/json-lines.md lists the fields of the commands for topics, durable messages, documents, streams and managed networks.",
+            "docs/internals/json-lines.md lists the fields of the commands for topics, durable messages, documents, streams and managed networks.",
             $"A line holds at most {JsonCommandLoop.MaxLineBytes} bytes; {JsonCommandLoop.MaxRunning} commands may be in progress at once.",
             $"In addition, {JsonCommandLoop.MaxAsking} ask commands may wait for their replies.",
             "The peer keeps running after standard input ends, until quit, SIGINT or SIGTERM.",

@@ -51,7 +51,7 @@ internal static partial class StoreCommand
             (
                 "Effect",
                 [
-                    "Other members remove the documents only if they list this peer's id in storage.operators. An owner that returns restores them.",
+                    "Other members obey only an admin, or a peer that they list in storage.operators. An owner that returns restores the documents.",
                     "Private documents without readers are also removed from members where this peer cannot list them.",
                     "Counters keep their values. This peer absorbs their shares after 30 days, or a year if the writer had a state directory.",
                     "A peer that has compared with no other member needs --owner for documents, and drops only its own unreadable copies.",

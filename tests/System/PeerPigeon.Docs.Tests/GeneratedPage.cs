@@ -28,13 +28,15 @@ internal sealed class GeneratedPage
             Add($"{Row(header)}\n|{string.Concat(header.Select(_ => "---|"))}\n{string.Join('\n', lines)}");
     }
 
-    public void AssertCurrent(string name)
+    public void AssertCurrent(string name) => AssertCurrent(name, _text.ToString());
+
+    public static void AssertCurrent(string name, string text)
     {
-        string path = Repository.PathOf(name), text = _text.ToString();
+        string path = Repository.PathOf(name);
         if (Environment.GetEnvironmentVariable(Rewrite) == "1")
             File.WriteAllText(path, text);
 
-        Assert.True(File.ReadAllText(path).ReplaceLineEndings("\n") == text, $"{name} is stale; run this test with {Rewrite}=1 and commit the page");
+        Assert.True(File.ReadAllText(path).ReplaceLineEndings("\n") == text, $"{name} is stale; run this test with {Rewrite}=1 and commit the file");
     }
 
     private static string Row(string[] cells) =>

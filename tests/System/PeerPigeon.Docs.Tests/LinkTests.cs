@@ -26,13 +26,17 @@ public sealed partial class LinkTests
     }
 
     [Fact]
-    public void Index_links_every_page_of_the_manual()
+    public void An_index_links_every_page()
     {
-        string index = File.ReadAllText(Repository.PathOf("docs/README.md"));
-        string[] pages = [.. Repository.Pages.Where(page => page.Split('/') is ["docs", not "README.md"] or ["docs", _, _])];
+        string[] indexes = ["docs/README.md", "docs/internals/README.md"];
+        string[] pages = [.. Repository.Pages.Where(page => page.Split('/') is ["docs", _] or ["docs", _, _]).Except(indexes)];
+        IEnumerable<string> linked =
+            from index in indexes
+            from link in Link().Matches(File.ReadAllText(Repository.PathOf(index)))
+            select Path.GetFullPath(Repository.PathOf($"{index}/../{link.Groups["target"].Value}"));
 
         Assert.NotEmpty(pages);
-        Assert.Empty(pages.Except(Link().Matches(index).Select(link => $"docs/{link.Groups["target"].Value}")));
+        Assert.Empty(pages.Select(page => Path.GetFullPath(Repository.PathOf(page))).Except(linked));
     }
 
     [Fact]

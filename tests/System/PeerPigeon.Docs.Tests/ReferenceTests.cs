@@ -9,7 +9,10 @@ public sealed class ReferenceTests
     public void Command_line_reference_is_current() => CliPage.Write().AssertCurrent("docs/reference/cli.md");
 
     [Fact]
-    public async Task Http_api_reference_is_current() => (await HttpApiPage.WriteAsync()).AssertCurrent("docs/reference/http-api.md");
+    public async Task OpenAPI_file_is_current() => GeneratedPage.AssertCurrent("docs/reference/openapi.json", await OpenApiFile.ReadAsync());
+
+    [Fact]
+    public void Error_reference_is_current() => ErrorsPage.Write().AssertCurrent("docs/reference/errors.md");
 
     [Fact]
     public async Task Metrics_reference_is_current() => (await MetricsPage.WriteAsync()).AssertCurrent("docs/reference/metrics.md");

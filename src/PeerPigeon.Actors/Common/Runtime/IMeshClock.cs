@@ -2,7 +2,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Actors.Common;
 
-/// <summary>The two kinds of time of a mesh (docs/reference/clocks.md).</summary>
+/// <summary>The two kinds of time of a mesh (docs/internals/clocks.md).</summary>
 internal interface IMeshClock
 {
     /// <summary>The time for timeouts and rates. It does not change when the machine's clock is set.</summary>

@@ -6,7 +6,7 @@ namespace PeerPigeon.Actors;
 
 public partial interface IPeerPigeonMesh
 {
-    /// <summary>Restores a backup into the state directory of a stopped peer, or into a new one (docs/operate/backups.md).</summary>
+    /// <summary>Restores a backup into the state directory of a stopped peer, or into a new one (docs/operate/state.md).</summary>
     /// <remarks>
     /// The whole file is verified first. The state that the directory held moves to <see cref="MeshBackup.PreviousPath"/>, and other files stay.
     /// If the call fails or is cancelled, the state is unchanged.
@@ -23,7 +23,7 @@ public partial interface IPeerPigeonMesh
         return StateRestore.RunAsync(Path.GetFullPath(file), Path.GetFullPath(statePath), cancellationToken);
     }
 
-    /// <summary>Writes the state directory to a private file, while the peer keeps running (docs/operate/backups.md).</summary>
+    /// <summary>Writes the state directory to a private file, while the peer keeps running (docs/operate/state.md).</summary>
     /// <remarks>
     /// The backup has every write that completed before the call, and the peer's keys, but not the recovery key. An existing file is replaced only
     /// when the new one is complete and verified. Unless it is a backup that the new one supersedes, it moves to

@@ -94,7 +94,7 @@ public partial interface IPeerPigeonMesh
     /// <remarks>
     /// A batch has consecutive messages of one sender and topic. It never waits to fill up. When the handler returns, its messages are handled,
     /// except those that it has rejected, and those from the first one that it has postponed. When it throws or the process dies, each message
-    /// has used an attempt, and is delivered again in a batch of its own (docs/reference/durable-messages.md).
+    /// has used an attempt, and is delivered again in a batch of its own (docs/build/durable-messages.md).
     /// </remarks>
     /// <param name="topic">A topic or a pattern, as for an ordinary handler.</param>
     /// <param name="handler">Its token is cancelled at the time limit of the messages, or when one of them is cancelled.</param>

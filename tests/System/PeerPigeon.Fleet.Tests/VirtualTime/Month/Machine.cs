@@ -6,7 +6,7 @@ namespace Fleet.VirtualTime.Month;
 /// <summary>A computer that runs the application. It knows since when nothing has been wrong with it, which the checks need.</summary>
 internal abstract class Machine(string name, TestPeer peer, TestWorld world, Agenda agenda) : IDisposable
 {
-    /// <summary>The time to recovery that docs/reference/fleet-operation.md promises.</summary>
+    /// <summary>The time to recovery that docs/operate/fleets.md promises.</summary>
     public static readonly TimeSpan RecoveryTime = TimeSpan.FromSeconds(30);
 
     private CancellationTokenSource? _process;

@@ -5,7 +5,7 @@ namespace Fleet.VirtualTime.Month;
 /// <summary>Operates the tills, and checks that every sale reaches the ledger as soon as its shop can reach an office.</summary>
 internal sealed class Sales(Chain chain)
 {
-    // Work leaves a silent worker after this time, and avoids one whose disk has failed (docs/reference/durable-messages.md, "Work").
+    // Work leaves a silent worker after this time, and avoids one whose disk has failed (docs/build/durable-messages.md).
     private static readonly TimeSpan WorkerSilence = TimeSpan.FromSeconds(30), WorkerAvoidance = TimeSpan.FromMinutes(2);
 
     private readonly List<(ShopMachine Shop, Sale Sale, TimeSpan At)> _open = [];

@@ -1,0 +1,26 @@
+using Microsoft.AspNetCore.Builder;
+using Newtonsoft.Json.Linq;
+
+namespace PeerPigeon.Docs.Tests;
+
+/// <summary>Gets the OpenAPI document that a peer serves.</summary>
+internal static class OpenApiFile
+{
+    public static async Task<string> ReadAsync()
+    {
+        FakeMesh mesh = new();
+        using MeshCommands commands = new(mesh, TimeProvider.System);
+        using MeshEventLines events = new(mesh, TimeProvider.System);
+        using NodeApiEndpoints api = new(mesh, commands, events, TimeProvider.System, null);
+        await using ApiHost host = await ApiHost.StartAsync(static services => services.AddPeerPigeonApiDescription(), routes =>
+        {
+            routes.MapOpenApi();
+            api.Map(routes);
+        });
+        var document = (JObject)(await host.SendAsync("GET", "/openapi/v1.json", 200)).Body;
+
+        // The test's own server has another port in each run.
+        document["servers"] = new JArray(new JObject { ["url"] = "http://127.0.0.1:8080" });
+        return $"{document}\n".ReplaceLineEndings("\n");
+    }
+}
