@@ -17,7 +17,10 @@ public static class DashboardServices
     /// only this call, because <see cref="HubEndpointExtensions.MapPeerPigeonHub"/> maps the page at <see cref="HubEndpointExtensions.PagePath"/>.
     /// </summary>
     /// <param name="services">The host's services.</param>
-    /// <param name="configure">Sets the options. Outside Development, they need a token or an authorization policy.</param>
+    /// <param name="configure">
+    /// Sets the options. Outside Development, they need a token or an authorization policy. It can replace a <c>Token</c> or an
+    /// <c>AuthorizationPolicy</c> that is already configured, but cannot clear one.
+    /// </param>
     public static IServiceCollection AddPeerPigeonDashboard(this IServiceCollection services, Action<DashboardOptions>? configure = null)
     {
         ArgumentNullException.ThrowIfNull(services);

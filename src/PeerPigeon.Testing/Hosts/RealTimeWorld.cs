@@ -10,6 +10,7 @@ namespace PeerPigeon.TestKit;
 /// A network in a test whose machines run unchanged .NET hosts, on real threads and in real time. Links and hubs are simulated, with the same faults
 /// as in a <see cref="TestWorld"/>.
 /// </summary>
+/// <remarks>A host's rooms use its machine's network and disk, and crash with it. A mesh that owns its actor system is outside the world.</remarks>
 /// <example>
 /// <code>
 /// await using var world = new RealTimeWorld();

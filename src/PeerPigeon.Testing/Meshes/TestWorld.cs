@@ -163,6 +163,7 @@ public sealed class TestWorld : IDisposable
     public TestPeer AddFirstAdmin(Action<MeshOptions> configure) => Add("lan", configure, usesHub: true, RecoveryKey);
 
     /// <summary>Adds a simulated process that opens rooms at run time.</summary>
+    /// <remarks>A host's default options for rooms do not apply to it. To test those, use <c>AddHost</c>.</remarks>
     /// <param name="services">The services for the scoped handlers of its rooms.</param>
     public TestService AddService(IServiceProvider? services = null) => AddNamedService("service", services);
 
