@@ -4,6 +4,7 @@ using PeerPigeon.Actors;
 namespace PeerPigeon.AspNetCore;
 
 /// <summary>Options for the node API: which mesh it serves, and the credentials that callers need.</summary>
+/// <remarks>Pass them to <c>MapPeerPigeonApi</c>, or bind them to a configuration section with <c>Configure</c>.</remarks>
 public sealed record PeerPigeonApiOptions
 {
     /// <summary>The minimum length of a token, in characters, so that it cannot be guessed.</summary>

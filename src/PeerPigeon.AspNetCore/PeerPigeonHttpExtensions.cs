@@ -23,6 +23,9 @@ public static class PeerPigeonHttpExtensions
     /// <remarks>
     /// The <see cref="AuthenticationScheme"/> is the default, which sets a request's <c>User</c>, only if the host has no other. Like Kestrel's
     /// other <c>Listen</c> methods, this replaces the URLs of <c>--urls</c>; add TCP endpoints with <c>ConfigureKestrel</c>.
+    /// In an open network, no caller is authenticated, and the proven id is <c>http.Features.Get&lt;ServiceStream&gt;()?.Member.PeerId</c>.
+    /// <c>RemoteIpAddress</c> is derived from the caller's id, in <c>fd00::/8</c>. If the application has an HTTPS port, a member's request counts as
+    /// HTTPS. Redirects and cookies are then translated back to <c>http://</c>, but links in a body are not.
     /// </remarks>
     /// <exception cref="MeshException">The name is invalid.</exception>
     public static IWebHostBuilder ListenOnMesh(this IWebHostBuilder builder, string service)
@@ -45,7 +48,11 @@ public static class PeerPigeonHttpExtensions
     }
 
     /// <summary>Makes an <see cref="HttpClient"/> connect to a service of members instead of the internet.</summary>
-    /// <remarks>The client always uses the default mesh, also when it is called for a room.</remarks>
+    /// <remarks>
+    /// The client always uses the default mesh, also when it is called for a room. A URL's host matches a name, ignoring case. Unless you set
+    /// <c>MaxConnectionsPerServer</c>, the connections to a host are limited to half of <c>services.streams-per-member</c>. For HTTP/2, request
+    /// version 2.0 with the policy <c>RequestVersionExact</c>.
+    /// </remarks>
     /// <param name="builder">The client.</param>
     /// <param name="service">The name that was given to <see cref="ListenOnMesh"/> or <c>--expose</c>.</param>
     /// <param name="to">The members among which connections are balanced. If null, the host of each URL is a member's name or id.</param>

@@ -3,6 +3,7 @@ using PeerPigeon.Actors;
 namespace PeerPigeon.AspNetCore;
 
 /// <summary>Options for the newcomer endpoint: which mesh it serves, and which peers may join through it.</summary>
+/// <remarks>Pass them to <c>MapPeerPigeonNewcomers</c>, or bind them to a configuration section with <c>Configure</c>.</remarks>
 public sealed record PeerPigeonNewcomerOptions
 {
     /// <summary>The name of the mesh, if the host has several; empty for the default mesh.</summary>

@@ -24,7 +24,10 @@ public sealed partial class MeshPubSub
     /// Sends the requests and durable messages of a topic to a local actor as <see cref="TopicMessage{T}"/>, until it stops. The actor replies to
     /// <c>Sender</c> with a value or a <c>Status.Failure</c>. The reply to this command is <see cref="SubscribeAck"/>.
     /// </summary>
-    /// <remarks>Requests reach the actor in the order of their arrival, and it may reply in any order.</remarks>
+    /// <remarks>
+    /// Requests reach the actor in the order of their arrival, and it may reply in any order. To decline a durable message, call its <c>Reject</c> or
+    /// <c>RetryAfter</c>, and then reply with any value.
+    /// </remarks>
     public sealed record Serve<TRequest>(string Topic, IActorRef Handler, ReceiveOptions? Options = null) : IRegistration
     {
         /// <summary>

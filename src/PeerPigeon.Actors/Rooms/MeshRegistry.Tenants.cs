@@ -26,6 +26,7 @@ public sealed partial class MeshRegistry
     /// <remarks>
     /// Only this call moves a room to another network, and only in this process. The former network's documents and messages stay behind; without a
     /// state directory, this replica's copies are lost. It passes on the exceptions of the source and of <c>OpenAsync</c>.
+    /// As an exception, a replica with an outbox moves a room by itself if another replica has deleted it, and its name is listed with a new key.
     /// </remarks>
     /// <param name="name">The name of the room.</param>
     /// <param name="cancellationToken">Ends the wait, but not the reopening.</param>

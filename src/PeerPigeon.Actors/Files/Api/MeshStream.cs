@@ -51,6 +51,8 @@ public sealed class MeshStream
     /// </summary>
     /// <remarks>
     /// Set this before reading to confirm only after the data is safely stored. Then always call <see cref="Confirm"/> or <see cref="Abort"/>.
+    /// <c>CopyToAsync</c> flushes its destination, but not to the disk. To survive a power cut, confirm after <c>Flush(flushToDisk: true)</c>, within
+    /// <c>stream.resume-timeout</c> of the last read.
     /// </remarks>
     public bool ConfirmsManually { get; set; }
 

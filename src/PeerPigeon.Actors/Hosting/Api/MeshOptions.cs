@@ -155,7 +155,8 @@ public sealed class MeshOptions
     /// </summary>
     /// <remarks>
     /// The number is appended to <see cref="Name"/>, as in <c>billing-2</c>. A path that already is a state directory is taken first, with the
-    /// unchanged name. Durable messages in a directory that no replica uses are reported as a problem (docs/operate/replicas.md).
+    /// unchanged name. A running replica delivers the durable messages of a directory that has been unused for 30 seconds, and reports those that
+    /// it cannot deliver (docs/operate/replicas.md).
     /// </remarks>
     public bool? ShareStatePath { get => _set.ShareStatePath; set => _set = _set with { ShareStatePath = value }; }
 

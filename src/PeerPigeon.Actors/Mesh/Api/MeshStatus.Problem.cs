@@ -36,6 +36,7 @@ public sealed partial record MeshStatus
         public const string Cloned = "clone";
 
         /// <summary>The peer is not admitted, its node type contradicts the roster, or an admin has something to repair.</summary>
+        /// <remarks>Outside a managed network, it means that a recent call has addressed a role, which selects no member there.</remarks>
         public const string Roster = "roster";
 
         /// <summary>Members of the private network use a message key that this peer does not have, so it cannot address or read them.</summary>

@@ -41,6 +41,7 @@ public partial interface IPeerPigeonMesh
     /// Prefer a topic's handler or subscription, unless you need browser peers. Occurs when a broadcast or a direct message arrives. It is not raised
     /// for this peer's own messages.
     /// </summary>
+    /// <remarks>A slow handler applies backpressure to the links. An exception is logged, and the other handlers still run.</remarks>
     event EventHandler<MeshMessage>? MessageReceived;
 
     /// <summary>
@@ -69,6 +70,10 @@ public partial interface IPeerPigeonMesh
     event EventHandler<MemberLeft>? MemberLeft;
 
     /// <summary>Occurs when this peer detects that it missed broadcasts of a member.</summary>
+    /// <remarks>
+    /// It occurs about ten seconds after the loss. A reported broadcast can still arrive, and the count can be too low for a new sender. Of a legacy
+    /// sender, it reports only the broadcasts that a neighbour has skipped.
+    /// </remarks>
     event EventHandler<MessagesMissed>? MessagesMissed
     {
         add { }

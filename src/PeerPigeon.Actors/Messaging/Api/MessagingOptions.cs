@@ -46,8 +46,11 @@ public sealed record CallOptions
 
     /// <summary>
     /// Makes enqueueing safe to repeat: a call with the key, addressee and topic of an earlier message returns that message. A key has up to
-    /// 1,024 characters, and is remembered across restarts until 24 hours after its message has finished, or until that is cancelled.
+    /// 1,024 characters, and is remembered across restarts until 24 hours after its message has finished, or until that is cancelled or purged.
     /// </summary>
+    /// <remarks>
+    /// If the earlier message was rejected or has expired, the call sends it again with the new content, or an event with its stored content.
+    /// </remarks>
     public string? DeduplicationKey
     {
         get;
@@ -57,6 +60,7 @@ public sealed record CallOptions
     }
 
     /// <summary>How often a durable message may fail before it becomes a dead letter. By default it is retried until it expires.</summary>
+    /// <remarks>An attempt counts too if the handler postpones the message, or its process dies.</remarks>
     public int? MaxAttempts { get; init => field = ReceiveOptions.CheckAttempts(value); }
 
     /// <summary>
@@ -83,8 +87,8 @@ public sealed record CallOptions
     /// listed and cancelled, and holds up no other message. A time in the past means now.
     /// </summary>
     /// <remarks>
-    /// It must be before the message's expiry, which counts from the call. It is refused together with <see cref="StrictOrder"/> or
-    /// <see cref="OrderingKey"/>.
+    /// It must be at least two seconds before the message's expiry, which counts from the call. It is refused together with
+    /// <see cref="StrictOrder"/> or <see cref="OrderingKey"/>.
     /// </remarks>
     public DateTimeOffset? NotBefore { get; init; }
 

@@ -10,19 +10,25 @@ namespace PeerPigeon.Actors;
 public abstract class PayloadSerializer
 {
     /// <summary>Newtonsoft.Json, the default. It ignores <c>JsonConvert.DefaultSettings</c>.</summary>
+    /// <remarks>
+    /// A property of type <c>object</c> receives a <c>string</c>, <c>bool</c>, <c>JObject</c>, <c>JArray</c>, or the number type that holds the value
+    /// exactly. A <c>JToken</c> is sent unchanged. To build one without losing digits, use <c>JToken.FromObject</c>, or a reader with
+    /// <c>FloatParseHandling.Decimal</c> and <c>DateParseHandling.None</c>.
+    /// </remarks>
     public static PayloadSerializer NewtonsoftJson { get; } = new NewtonsoftPayloadSerializer(new PayloadContracts());
 
     /// <summary>Sends a <c>byte[]</c> or <c>ReadOnlyMemory&lt;byte&gt;</c> unchanged, and a string as UTF-8.</summary>
     public static PayloadSerializer Raw { get; } = new RawPayloadSerializer();
 
     /// <summary>System.Text.Json with the given options, or with <see cref="JsonSerializerOptions.Web"/>.</summary>
+    /// <remarks>A property of type <c>object</c> receives a <c>JsonElement</c>.</remarks>
     public static PayloadSerializer SystemTextJson(JsonSerializerOptions? options = null) =>
         SystemTextPayloadSerializer.Of(options ?? JsonSerializerOptions.Web);
 
     /// <summary>System.Text.Json with exactly the given options, or with <see cref="JsonSerializerOptions.Web"/>.</summary>
     /// <remarks>
     /// Unlike <see cref="SystemTextJson"/>, it restores and refuses only what <see cref="JsonSerializer"/> does, and does not obey Newtonsoft.Json's
-    /// <c>[JsonIgnore]</c>.
+    /// <c>[JsonIgnore]</c>. It also does not check that a Protobuf message arrives unchanged.
     /// </remarks>
     public static PayloadSerializer PlainSystemTextJson(JsonSerializerOptions? options = null) =>
         new PlainSystemTextPayloadSerializer(options ?? JsonSerializerOptions.Web);

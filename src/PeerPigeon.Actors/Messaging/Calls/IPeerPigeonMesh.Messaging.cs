@@ -95,6 +95,7 @@ public partial interface IPeerPigeonMesh
     /// A batch has consecutive messages of one sender and topic. It never waits to fill up. When the handler returns, its messages are handled,
     /// except those that it has rejected, and those from the first one that it has postponed. When it throws or the process dies, each message
     /// has used an attempt, and is delivered again in a batch of its own (docs/build/durable-messages.md).
+    /// A handler that returns after its token was cancelled confirms nothing, because it may have skipped messages.
     /// </remarks>
     /// <param name="topic">A topic or a pattern, as for an ordinary handler.</param>
     /// <param name="handler">Its token is cancelled at the time limit of the messages, or when one of them is cancelled.</param>
@@ -135,6 +136,7 @@ public partial interface IPeerPigeonMesh
     /// The enumeration ends when all have replied, or at the deadline. A member that fails, does not reply, or withdraws its handler
     /// meanwhile yields a <see cref="MemberReply{T}.Error"/>. Leaving the loop early cancels the remaining handlers. The call first waits until this
     /// peer knows every reachable member, and fails with <c>not_connected</c> if that takes three quarters of the timeout.
+    /// An offline member yields no outcome, unless you set <c>IncludeAbsent</c>. Without a roster, neither does one that this peer has never seen.
     /// </remarks>
     IAsyncEnumerable<MemberReply<TReply>> AskAllAsync<TReply>(To to, string topic, object? request, CancellationToken cancellationToken = default) =>
         AskAllAsync<TReply>(to, topic, request, CallOptions.Default, cancellationToken);
