@@ -44,7 +44,7 @@ internal static class PrometheusText
             text.Append(char.IsAsciiLetterOrDigit(c) ? c : '_');
         // A unit in braces is only an annotation, and gets no suffix.
         string suffix = unit switch { "s" => "_seconds", "By" => "_bytes", _ => "" };
-        if (suffix.Length > 0 && !name.EndsWith(suffix, StringComparison.Ordinal))
+        if (!text.ToString().EndsWith(suffix, StringComparison.Ordinal))
             text.Append(suffix);
         return isCounter ? text.Append("_total").ToString() : text.ToString();
     }

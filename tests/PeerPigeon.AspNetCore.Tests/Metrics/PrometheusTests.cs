@@ -9,6 +9,7 @@ public sealed class PrometheusTests
 {
     [Theory]
     [InlineData("peerpigeon.dht.sent", "By", true, "peerpigeon_dht_sent_bytes_total")]
+    [InlineData("peerpigeon.hub.relay.bytes", "By", true, "peerpigeon_hub_relay_bytes_total")]
     [InlineData("peerpigeon.dht.lookup.duration", "s", false, "peerpigeon_dht_lookup_duration_seconds")]
     [InlineData("peerpigeon.gossip.frames.sent", "{frame}", true, "peerpigeon_gossip_frames_sent_total")]
     [InlineData("peerpigeon.mesh.links", "{link}", false, "peerpigeon_mesh_links")]
