@@ -246,19 +246,22 @@ internal static partial class QueueCommand
         int pageSize = member is null ? QueueFields.DefaultLimit : AdministrationHandler.PageSize - 1;
         int left = limit;
         var hasMore = false;
-        await foreach (QueuePageBody page in NodeClient.ReadAheadAsync(RequestAsync(after: null), RequestNextAsync))
+        await foreach (QueuePageBody page in NodeClient.ReadAheadAsync(RequestAsync, Continue))
             onPage(page.Messages);
         return hasMore;
 
-        Task<QueuePageBody>? RequestNextAsync(QueuePageBody page)
+        string? Continue(QueuePageBody page)
         {
             left -= page.Messages.Length;
             hasMore = page is { Messages.Length: > 0, Next: not null };
-            return hasMore && left > 0 ? RequestAsync(page.Next) : null;
+            return hasMore && left > 0 ? page.Next : null;
         }
 
-        Task<QueuePageBody> RequestAsync(string? after) => node.CallAsync(
-            member is null ? QueueOperations.List : FleetOperations.MemberList, filter with { After = after, Limit = Math.Min(left, pageSize) }, member);
+        Task<QueuePageBody> RequestAsync(string? after)
+        {
+            MessagesQuery query = filter with { After = after, Limit = Math.Min(left, pageSize) };
+            return node.CallAsync(member is null ? QueueOperations.List : FleetOperations.MemberList, query, member);
+        }
     }
 
     private static async Task ShowAsync(NodeClient node, ParseResult parsed, CliEnvironment env)

@@ -61,7 +61,7 @@ internal static partial class StoreCommand
         bool json = parsed.GetValue(NodeUrl.Json);
         int left = parsed.GetValue(Limit) ?? int.MaxValue;
         var isFirst = true;
-        await foreach (DocumentsBody page in NodeClient.ReadAheadAsync(RequestAsync(after: null), RequestNextAsync))
+        await foreach (DocumentsBody page in NodeClient.ReadAheadAsync(RequestAsync, Continue))
         {
             DocumentInfoBody[] documents = page.Documents;
             if (isFirst && page.Unreadable > 0)
@@ -79,10 +79,10 @@ internal static partial class StoreCommand
             isFirst = false;
         }
 
-        Task<DocumentsBody>? RequestNextAsync(DocumentsBody page)
+        string? Continue(DocumentsBody page)
         {
             left -= page.Documents.Length;
-            return page is { Documents.Length: > 0, Next: not null } && left > 0 ? RequestAsync(page.Next) : null;
+            return page.Documents.Length > 0 && left > 0 ? page.Next : null;
         }
 
         Task<DocumentsBody> RequestAsync(string? after) => node.GetAsync<DocumentsBody>(
