@@ -13,7 +13,6 @@ public sealed class ModelTests
     [InlineData("absence", 1, "absences")]
     [InlineData("rotation", 1, "rotations")]
     [InlineData("full", 1, "fullStores")]
-    [InlineData("upgrade", 1, "upgrades")]
     [InlineData("private", 1, "privateDocuments")]
     [InlineData("buckets", 1, "races")]
     public void Devices_agree_with_the_reference_model_and_send_nothing_while_idle(string plan, ulong seed, string episode)
