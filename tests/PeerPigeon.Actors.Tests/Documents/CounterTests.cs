@@ -68,6 +68,23 @@ public sealed class CounterTests : DocumentBench
     }
 
     [Fact]
+    public void Run_that_continued_after_the_backup_counts_once_after_many_offline_starts()
+    {
+        SimulatedPeer[] peers = Members(2);
+        Add(peers[0], 100);
+        World.Advance(Minute);
+        Action restore = peers[0].Disk.BackUp();
+        Add(peers[0], 1000);
+        World.Advance(Minute);
+
+        RestartOffline(peers[0], restore);
+        AddInRuns(peers[0], 20);
+        Visit(peers[0]);
+
+        Assert.All(peers, peer => Assert.Equal(1120, Total(peer)));
+    }
+
+    [Fact]
     public void Additions_to_a_restored_sum_count_although_it_was_cleared_and_released()
     {
         SimulatedPeer[] peers = Members(2);

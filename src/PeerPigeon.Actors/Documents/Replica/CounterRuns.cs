@@ -18,7 +18,7 @@ internal sealed record CounterRuns(ImmutableArray<CounterRun> Runs, long Earlier
 
     public static CounterRuns None { get; } = new([], Earlier: 0, Floor: 0);
 
-    /// <summary>The number of runs since the sum last reached another member; 0 in its first run, or while no other is known.</summary>
+    /// <summary>The run in which the sum last reached another member, and those since; 0 in its first run, or while no other is known.</summary>
     public ulong Unshared { get; init; }
 
     /// <summary>Whether a sum or a cleared marker has such a list. A sum without one belongs to a single run.</summary>

@@ -151,12 +151,18 @@ internal sealed class CounterWrites(MeshContext mesh, DocumentTable table, Docum
     }
 
     // If this disk was restored, the sum forked at one of these runs. Merging needs all of them in the list, so a further run starts another sum.
-    private ulong UnsharedAfterAddition(CounterShare share) => CounterRuns.Of(share.Latest) switch
+    // The run that last shared the sum is one of them, because it may have continued after a backup.
+    private ulong UnsharedAfterAddition(CounterShare share)
     {
-        _ when !isPending(share.Latest) => 1,
-        { Unshared: 0 } when table.Entries.All.All(head => head.Writer.SameBytes(mesh.Self)) => 0,      // a peer on its own has no other branch
-        var runs => Math.Max(runs.Unshared, 1) + (runs.Runs.Any(run => IsCurrent(share.Latest, run)) ? 0UL : 1UL),
-    };
+        var runs = CounterRuns.Of(share.Latest);
+        ulong newRuns = runs.Runs.Any(run => IsCurrent(share.Latest, run)) ? 0UL : 1UL;
+        if (!isPending(share.Latest))
+            return 1 + newRuns;
+
+        // A peer on its own has no other branch.
+        bool isAlone = runs.Unshared == 0 && table.Entries.All.All(head => head.Writer.SameBytes(mesh.Self));
+        return isAlone ? 0 : Math.Max(runs.Unshared, 1) + newRuns;
+    }
 
     /// <summary>Creates the marker that clears the known additions of a share.</summary>
     public EntryHead MarkerOf(string name, DhtKey key, CounterShare share)
