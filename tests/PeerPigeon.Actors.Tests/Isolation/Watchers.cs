@@ -32,8 +32,17 @@ internal sealed class Watchers
 
     private static DhtGetOptions Anywhere => new() { InGlobal = true };
 
-    public Task WatchRecordAsync() =>
-        Task.WhenAll(_app.Mesh.Dht.SubscribeAsync(Record, OnRecord, Anywhere), _app.Mesh.Dht.SubscribeAsync(Record, OnRecordAtHome));
+    public async Task WatchRecordAsync()
+    {
+        try
+        {
+            await Task.WhenAll(_app.Mesh.Dht.SubscribeAsync(Record, OnRecord, Anywhere), _app.Mesh.Dht.SubscribeAsync(Record, OnRecordAtHome));
+        }
+        catch (MeshException error) when (error.Code == MeshErrors.NotConnected && !_app.IsConnected)
+        {
+            // The scenario has stopped the application in the instant of its start.
+        }
+    }
 
     /// <summary>Everything that the application can read in its home network.</summary>
     public string ReadAll() => string.Join(' ', _all.Select(Read));

@@ -57,7 +57,7 @@ public sealed class DrillTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task Drill_fails_if_the_mesh_drops_a_message()
+    public async Task Drill_fails_if_the_mesh_loses_a_sale()
     {
         await using Chain chain = new();
         await chain.AddOfficeAsync();
@@ -65,6 +65,6 @@ public sealed class DrillTests(ITestOutputHelper output)
 
         Audit audit = await new DrillRun(chain, seed: 1).RunAsync(eventCount: 0);
 
-        Assert.Equal(["shop-1/R1 was confirmed, but is not booked"], audit.Violations);
+        Assert.Equal(["shop-1/R1 was confirmed, but is not booked", "shop-1/R0 is booked, but no till sold it"], audit.Violations);
     }
 }
