@@ -103,16 +103,7 @@ public sealed class Release070QueueTests() : SampleTests("0.7.0/queues")
     {
         IPeerPigeonMesh office = await Peer("office").StartOfflineAsync();
 
-        List<EnqueuedMessage> jobs = [];
-        foreach (int[] numbers in Enumerable.Range(0, 1_100).Chunk(550))
-        {
-            jobs.AddRange(await office.EnqueueBatchAsync(numbers.Select(number =>
-                new MeshPubSub.Enqueue(To.Any, "filler", number, Timeout.InfiniteTimeSpan, Key($"{number}")))));
-        }
-
-        Assert.All(jobs, job => Assert.True(job.IsDuplicate));
-        QueuedMessage[] found = await Task.WhenAll(jobs.Select(job => office.Queue.GetAsync(job.MessageId)));
-        Assert.All(found, job => Assert.Equal((QueueState.Handled, "filler"), (job.State, job.Topic)));
+        await AssertFillersAreHandledAsync(office);
     }
 
     [Fact]
@@ -193,12 +184,8 @@ public sealed class Release070QueueTests() : SampleTests("0.7.0/queues")
             AssertDuplicateOf(Facts.Messages[message.Text], await EnqueueAsync(office, message));
     }
 
-    private Task AssertOnlyTheseWaitAsync(IPeerPigeonMesh office, params string[] texts) => EventuallyAsync(async () =>
-    {
-        IReadOnlyList<QueuedMessage> waiting = await office.Queue.ListAsync(new() { State = QueueState.Waiting });
-        Assert.Equal(
-            texts.Select(text => Facts.Messages[text]).ToHashSet(), waiting.Select(message => message.ParentId ?? message.MessageId).ToHashSet());
-    });
+    private Task AssertOnlyTheseWaitAsync(IPeerPigeonMesh office, params string[] texts) =>
+        AssertWaitingAsync(office, texts.Select(text => Facts.Messages[text]));
 
     private bool IsOverdue(QueuedMessage message) => message.NotBefore == Overdue;
 

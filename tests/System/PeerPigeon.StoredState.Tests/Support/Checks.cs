@@ -49,6 +49,28 @@ internal static class Checks
     public static void AssertDuplicateOf(string messageId, EnqueuedMessage repeated) =>
         Assert.Equal((true, messageId), (repeated.IsDuplicate, repeated.MessageId));
 
+    /// <summary>Waits until only these messages wait. An event waits as long as one of its parts does.</summary>
+    public static Task AssertWaitingAsync(IPeerPigeonMesh sender, IEnumerable<string> messageIds) => EventuallyAsync(async () =>
+    {
+        IReadOnlyList<QueuedMessage> waiting = await sender.Queue.ListAsync(new() { State = QueueState.Waiting });
+        Assert.Equal(messageIds.ToHashSet(), waiting.Select(message => message.ParentId ?? message.MessageId).ToHashSet());
+    });
+
+    /// <summary>Finds, by key and by id, the 1,100 jobs with which the samples of 0.7.0 and 0.8.0 push older ones into the archive.</summary>
+    public static async Task AssertFillersAreHandledAsync(IPeerPigeonMesh sender)
+    {
+        List<EnqueuedMessage> jobs = [];
+        foreach (int[] numbers in Enumerable.Range(0, 1_100).Chunk(550))
+        {
+            jobs.AddRange(await sender.EnqueueBatchAsync(numbers.Select(number =>
+                new MeshPubSub.Enqueue(To.Any, "filler", number, Timeout.InfiniteTimeSpan, Key($"{number}")))));
+        }
+
+        Assert.All(jobs, job => Assert.True(job.IsDuplicate));
+        QueuedMessage[] found = await Task.WhenAll(jobs.Select(job => sender.Queue.GetAsync(job.MessageId)));
+        Assert.All(found, job => Assert.Equal((QueueState.Handled, "filler"), (job.State, job.Topic)));
+    }
+
     /// <summary>Checks the map, set and counter that the samples of 0.2.0 to 0.4.0 have under different names.</summary>
     public static async Task AssertCollectionsAsync(IMeshStorage storage, string map, string set, string[] elements, string counter)
     {
