@@ -35,7 +35,10 @@ internal sealed class Workload(Ledger ledger, Random random, IReadOnlyList<Appli
             bool isConfirmed = await SendAsync(mark, to.Value, inGlobal);
             mark.IsAccepted = true;
             ledger.Trace($"{mark}, InGlobal = {inGlobal}: accepted");
-            if (isConfirmed)
+
+            // A peer acknowledges a direct message before its handler runs, so a crash can come between the two.
+            bool mayBeUnhandled = feature == Feature.Direct && everyone.Any(other => other.Peer.Id == to && other.CrashedAt >= mark.SentAt);
+            if (isConfirmed && !mayBeUnhandled)
                 Confirmed.Add(mark);
         }
         catch (MeshException error)
