@@ -143,7 +143,11 @@ public sealed class SchemaTests(Postgres postgres) : RoomSpec(postgres)
         Assert.Equal(sent.Distinct(), await FindAfterCleanupAsync(days: 0));
         Assert.Equal(sent.Distinct(), await FindAfterCleanupAsync(days: 2));
         await shop.Machine.StopAsync();
-        shared.Use(db => db.Set<OutboxMessage>().ExecuteDelete());
+        shared.Use(db =>
+        {
+            db.RemoveRange(db.Set<OutboxMessage>());
+            return db.SaveChanges();
+        });
         Assert.Equal(sent.Distinct(), await FindAfterCleanupAsync(days: 2));
         Assert.Empty(await FindAfterCleanupAsync(days: 4));
 

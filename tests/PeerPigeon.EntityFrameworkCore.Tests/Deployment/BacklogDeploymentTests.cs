@@ -7,6 +7,7 @@ namespace PeerPigeon.EntityFrameworkCore.Tests;
 
 /// <summary>Three replicas with default options are replaced, while one subscriber is absent and another replays.</summary>
 /// <remarks><c>PIGEON_TENANTS</c> sets the number of tenants (20), and <c>PIGEON_BACKLOG</c> the absent subscriber's events (5,000).</remarks>
+[Collection(ProcessCollection.Name)]
 [Trait("Category", "Long")]
 public sealed class BacklogDeploymentTests(Postgres postgres, ITestOutputHelper output) : RoomSpec(postgres)
 {

@@ -12,6 +12,7 @@ namespace PeerPigeon.EntityFrameworkCore.Tests;
 
 /// <summary>Runs the Tenants sample as real processes.</summary>
 /// <remarks><c>PIGEON_TENANTS</c> sets the number of tenants (20), and <c>PIGEON_TENANTS_LOGS</c> a directory for the replicas' logs.</remarks>
+[Collection(ProcessCollection.Name)]
 [Trait("Category", "Long")]
 public sealed class RollingDeploymentTests(Postgres postgres, ITestOutputHelper output) : IClassFixture<Postgres>, IAsyncLifetime
 {

@@ -79,14 +79,21 @@ public sealed class RoomDatabaseTests(Postgres postgres, ITestOutputHelper outpu
         await UntilAsync(() => acme.Database.Use(db => db.Set<RoomRow>().Any()));
 
         acme.Database.Execute("""ALTER TABLE "PeerPigeonOutbox" RENAME TO "Away" """);
-        string problem = await UntilHealthAsync(backend, HealthStatus.Degraded);
+
+        // A maintenance task can be the first to fail.
+        await World.WaitUntilAsync(ReportsSendingAsync, HangGuard);
         await backend.SendAsync(globex, [1]);
         await UntilSentAsync(globex);
 
-        Assert.StartsWith("room 'acme': the outbox cannot send", problem, StringComparison.Ordinal);
         Assert.Equal([1], till.Database.Booked);
         acme.Database.Execute("""ALTER TABLE "Away" RENAME TO "PeerPigeonOutbox" """);
         await UntilHealthAsync(backend, HealthStatus.Healthy);
+
+        async Task<bool> ReportsSendingAsync()
+        {
+            string problems = await UntilHealthAsync(backend, HealthStatus.Degraded);
+            return problems.Contains("room 'acme': the outbox cannot send", StringComparison.Ordinal);
+        }
     }
 
     [Theory, OnPostgres]
