@@ -5,13 +5,13 @@ using System.Net.Sockets;
 namespace PeerPigeon.Processes.Tests;
 
 /// <summary>Standard streams that a shell closed, or whose reader has gone.</summary>
+/// <remarks>Standard input stays open, because the runtime of .NET 11 fails to start any program without it.</remarks>
 [Collection(ProcessCollection.Name)]
 [Trait("Category", "Long")]
 public class ClosedStreamTests
 {
     [UnixTheory("sh closes the streams")]
     [InlineData("sim --list >&-", 0)]
-    [InlineData("sim --list >&- <&-", 0)]
     [InlineData("networks nowhere >&- 2>&-", 2)]
     public async Task Verb_runs_silently_with_closed_standard_streams(string command, int code)
     {
@@ -26,7 +26,7 @@ public class ClosedStreamTests
     public async Task Hub_keeps_serving_when_started_with_closed_output()
     {
         int port = FreePort();
-        using Process hub = Shell($"hub --listen http://127.0.0.1:{port} >&- 2>&- <&-");
+        using Process hub = Shell($"hub --listen http://127.0.0.1:{port} >&- 2>&-");
         using HttpClient http = new();
         try
         {
