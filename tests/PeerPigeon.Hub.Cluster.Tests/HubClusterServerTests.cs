@@ -12,7 +12,7 @@ public sealed class HubClusterServerTests
     [Fact]
     public async Task Only_processes_with_certificates_of_the_same_authority_form_a_hub()
     {
-        using TestAuthority authority = new(), foreign = new();
+        using TestAuthority authority = new(), foreign = new("CN=foreign authority");
         int[] ports = FreePorts(4);
         await using HubServer first = await StartAsync(authority.Secure(At(ports[0], ports[0])));
         await using HubServer second = await StartAsync(authority.Secure(At(ports[1], ports[0])));
