@@ -17,7 +17,7 @@ namespace PeerPigeon.Cli.Remote;
 internal sealed class StoreBackup(NodeClient node, TimeProvider time, Action<string, string> onSkipped, Action<string> warn)
 {
     // Concurrent writes share a commit.
-    private const int Concurrency = 64;
+    private const int Concurrency = 16;
 
     private readonly ConcurrentQueue<string> _mayDouble = [];
     private bool _reportsLoss;
