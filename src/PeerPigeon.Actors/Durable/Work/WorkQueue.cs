@@ -20,7 +20,7 @@ internal sealed class WorkQueue(Consumer consumer, string topic, ConsumerTable c
     // First attempts back off separately, so a few messages that always fail do not delay new ones.
     private readonly Dictionary<PeerIdentity, (Worker Worker, long Version, FailureStreak Fresh, FailureStreak All)> _streaks = [];
 
-    // The jobs that are ready. Retries are ordered by the end of their delay, or old jobs that keep failing would take every turn.
+    // The jobs that are ready. Retries and suspects are ordered by the end of their delay, or old ones that keep failing would take every turn.
     private readonly JobSet _fresh = new(), _failed = new(), _suspects = new();
 
     public Consumer Consumer => consumer;
@@ -88,16 +88,18 @@ internal sealed class WorkQueue(Consumer consumer, string topic, ConsumerTable c
     public void AddReady(Job job)
     {
         if (WorkerLosses.IsSuspect(job))
-            _suspects.Add(job.Position);
+            _suspects.Add(RetryPositionOf(job));
         else if (WorkerLosses.IsRetry(job))
             _failed.Add(RetryPositionOf(job));
         else
             _fresh.Add(job.Position);
     }
 
-    public bool RemoveReady(Job job) => _fresh.Remove(job.Position) || _failed.Remove(RetryPositionOf(job)) || _suspects.Remove(job.Position);
+    public bool RemoveReady(Job job) =>
+        _fresh.Remove(job.Position) || _failed.Remove(RetryPositionOf(job)) || _suspects.Remove(RetryPositionOf(job));
 
-    public bool IsReady(Job job) => _fresh.Contains(job.Position) || _failed.Contains(RetryPositionOf(job)) || _suspects.Contains(job.Position);
+    public bool IsReady(Job job) =>
+        _fresh.Contains(job.Position) || _failed.Contains(RetryPositionOf(job)) || _suspects.Contains(RetryPositionOf(job));
 
     /// <summary>Forgets a job that is not assigned.</summary>
     /// <returns>False if it was neither ready nor resting here.</returns>
