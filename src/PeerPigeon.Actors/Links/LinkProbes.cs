@@ -30,7 +30,7 @@ internal sealed class LinkProbes(TimeSpan timeout, RemoteEnd remote, LinkOutput 
     private bool _allowsSlowLine;
     private bool _hasReceived;      // since the last probe
     private int _pathChanges;
-    private long _progress;
+    private long _progress, _frameProgress;
     private bool _isPresumedDead;
     private bool _reportsSilence;
 
@@ -103,6 +103,7 @@ internal sealed class LinkProbes(TimeSpan timeout, RemoteEnd remote, LinkOutput 
     {
         _pathChanges = (remote.Link as IRoamingLink)?.PathChanges ?? 0;
         _progress = output.Progress;
+        _frameProgress = remote.Link?.FrameProgress ?? 0;
         clock.Once("probe", AllowRoundTrips(timeout), OnExpired);
     }
 
@@ -125,11 +126,14 @@ internal sealed class LinkProbes(TimeSpan timeout, RemoteEnd remote, LinkOutput 
 
     private bool TryExtendWait()
     {
-        // The ping may wait behind data, and a neighbour that acknowledges data is alive.
-        if (IsMoving() || output.Progress > _progress + ProofBytes)
+        // The ping or its pong may wait behind data, and a neighbour that sends or acknowledges data is alive.
+        long frameProgress = remote.Link?.FrameProgress ?? 0;
+        bool isInFrame = frameProgress != 0;
+        if (IsMoving() || (isInFrame && frameProgress != _frameProgress) || output.Progress > _progress + ProofBytes)
             return true;
 
-        bool isSlow = _allowsSlowLine || (!_isPresumedDead && clock.Now < _slowUntil);
+        // Links that compete for a slow line can stall in a large frame for seconds.
+        bool isSlow = _allowsSlowLine || (!_isPresumedDead && (isInFrame || clock.Now < _slowUntil));
         if (!isSlow)
             return false;
 

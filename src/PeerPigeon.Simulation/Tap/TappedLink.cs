@@ -33,6 +33,8 @@ internal sealed class TappedLink(SimulatedWorld world, Participant owner, Partic
 
     public long UnsentBytes => link.UnsentBytes;
 
+    public long FrameProgress => link.FrameProgress;
+
     public long SendLimit => link.SendLimit;
 
     public int MaxFrameBytes => link.MaxFrameBytes;

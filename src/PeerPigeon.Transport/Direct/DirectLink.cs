@@ -44,6 +44,8 @@ internal sealed class DirectLink : ILink, ILinkStatistics, IFrameOwner, ISocketR
 
     public long UnsentBytes => PendingBytes;      // the socket holds little more than is in flight: see LinkSockets
 
+    public long FrameProgress => _channel.FrameProgress;
+
     public long SendLimit { get; }
 
     public int MaxFrameBytes { get; }

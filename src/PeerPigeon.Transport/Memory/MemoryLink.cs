@@ -8,6 +8,8 @@ internal readonly record struct MemoryItem(ReadOnlyMemory<byte> Payload, bool Is
 /// <summary>One end of an in-memory link. It queues incoming frames, and applies random latency and faults to outgoing ones.</summary>
 internal sealed class MemoryLink : ILink, IAddressedLink, IFrameOwner, IDeliveryTarget<MemoryItem>
 {
+    private const int PacketBytes = 1200;
+
     private readonly InMemoryNetwork _network;
     private readonly DeliveryQueue<MemoryItem> _inbox;
     private readonly RandomStream _random;
@@ -30,6 +32,7 @@ internal sealed class MemoryLink : ILink, IAddressedLink, IFrameOwner, IDelivery
     private long _bytesOut;
     private long _lastInOrder;
     private long _lastOfAll;
+    private long _largeFramePassedAt;
 
     public MemoryLink(InMemoryNetwork network, PeerId local, PeerId remote, NetworkName name, bool isProven, ulong seed)
     {
@@ -72,6 +75,9 @@ internal sealed class MemoryLink : ILink, IAddressedLink, IFrameOwner, IDelivery
         }
     }
 
+    // Frames arrive whole here, but on a real line the packets of a large one flow all the time.
+    public long FrameProgress => IsSendingLargeFrame || _remote.IsSendingLargeFrame ? _network.Clock.Now : 0;
+
     public long SendLimit => _network.Options.SendLimit;
 
     public int MaxFrameBytes => _network.Options.MaxFrameBytes;
@@ -85,6 +91,10 @@ internal sealed class MemoryLink : ILink, IAddressedLink, IFrameOwner, IDelivery
 
     bool IDeliveryTarget<MemoryItem>.CanTake =>
         _receiver is not null && (_aborted || Interlocked.Read(ref _unreleased) <= _network.Options.ReceiveWindow);
+
+    private bool IsSendingLargeFrame =>
+        _network.Clock.Now < Interlocked.Read(ref _largeFramePassedAt) && !_finished && !_remote._finished
+        && !_network.Blocks(Local, Remote) && !_network.Blocks(Remote, Local);
 
     public static void Join(MemoryLink one, MemoryLink other)
     {
@@ -230,6 +240,8 @@ internal sealed class MemoryLink : ILink, IAddressedLink, IFrameOwner, IDelivery
     {
         long cost = LinkCost.Of(frame.Payload.Length);
         (long sentAt, long passedAt) = _network.Transmit(Local, Remote, cost);
+        if (frame.Payload.Length > PacketBytes)
+            Interlocked.Exchange(ref _largeFramePassedAt, passedAt);
         _unsent.Enqueue((sentAt, cost));
         _unsentBytes += cost;
         ForgetSent();

@@ -57,6 +57,9 @@ internal interface ILink
     /// <summary>Bytes that a frame sent now would wait behind: those of <see cref="PendingBytes"/> that are not in flight. 0 if unknown.</summary>
     long UnsentBytes => 0;
 
+    /// <summary>A value that changes while a partly sent or partly received frame advances. 0 between frames, or if unknown.</summary>
+    long FrameProgress => 0;
+
     /// <summary>The largest <see cref="PendingBytes"/> at which a frame is still taken. Links without a bound of their own have none.</summary>
     long SendLimit => long.MaxValue;
 

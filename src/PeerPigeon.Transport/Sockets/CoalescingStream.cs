@@ -17,7 +17,7 @@ internal sealed class CoalescingStream(Stream inner, Action? abort) : Stream
     private const int BytesPerYield = 64 * 1024;
 
     private const byte FinalBinaryFrame = 0x82;
-    private const byte PingFrame = 0x89;
+    private const byte FinalFlag = 0x80;
 
     private readonly byte[] _read = GC.AllocateUninitializedArray<byte>(ReadBufferBytes);
     private byte[]? _write;
@@ -27,7 +27,7 @@ internal sealed class CoalescingStream(Stream inner, Action? abort) : Stream
     private int _held;
     private volatile bool _deferFlush;
     private volatile bool _isOver;
-    private volatile bool _isPingNext;
+    private volatile ControlFrame _nextControl;
 
     public bool DeferFlush
     {
@@ -39,10 +39,10 @@ internal sealed class CoalescingStream(Stream inner, Action? abort) : Stream
     public SocketKeepAlive? KeepAlive { get; set; }
 
     /// <summary>
-    /// Turns the next binary message, which must be empty, into a ping. .NET's WebSocket cannot ping on demand, and this way it still orders the
-    /// frame among its own.
+    /// Turns the next binary message, which must be empty, into a control frame. .NET's WebSocket cannot send one on demand, and this way it
+    /// still orders the frame among its own.
     /// </summary>
-    public void MakeNextMessageAPing() => _isPingNext = true;
+    public void TurnNextMessageInto(ControlFrame frame) => _nextControl = frame;
 
     /// <summary>Marks the closing handshake as complete, so that disposing closes gracefully and written data is still sent.</summary>
     public void Finish() => _isOver = true;
@@ -90,10 +90,10 @@ internal sealed class CoalescingStream(Stream inner, Action? abort) : Stream
             return WriteThroughAsync(buffer, cancellationToken);
         _write ??= ArrayPool<byte>.Shared.Rent(WriteBufferBytes);
         buffer.Span.CopyTo(_write.AsSpan(_held));
-        if (_isPingNext && buffer.Span is [FinalBinaryFrame, ..])
+        if (_nextControl != ControlFrame.None && buffer.Span is [FinalBinaryFrame, ..])
         {
-            _write[_held] = PingFrame;
-            _isPingNext = false;
+            _write[_held] = (byte)(FinalFlag | (byte)_nextControl);
+            _nextControl = ControlFrame.None;
         }
 
         _held += buffer.Length;
@@ -154,7 +154,7 @@ internal sealed class CoalescingStream(Stream inner, Action? abort) : Stream
 
         int count = await inner.ReadAsync(buffer, cancellationToken);
         _readSinceYield += count;
-        KeepAlive?.OnReceived();
+        KeepAlive?.OnReceived(count);
         return count;
     }
 

@@ -37,6 +37,7 @@ internal sealed class SocketChannel : IThreadPoolWorkItem
     private volatile bool _closing;
     private volatile bool _remoteClosed;
     private volatile bool _isPingDue;
+    private volatile bool _isPongDue;
     private volatile bool _isUnresponsive;
     private int _closeCalls;
     private int _startState;
@@ -64,6 +65,9 @@ internal sealed class SocketChannel : IThreadPoolWorkItem
 
     public long PendingBytes => Interlocked.Read(ref _pending);
 
+    /// <summary>See <see cref="ILink.FrameProgress"/>. While a message is sent, the receiver's pongs show that it advances.</summary>
+    public long FrameProgress => _stream.KeepAlive is { } keepAlive && (keepAlive.IsMessageArriving || PendingBytes > 0) ? keepAlive.ReceivedAt : 0;
+
     public long BytesIn => Interlocked.Read(ref _bytesIn);
 
     public long BytesOut => Interlocked.Read(ref _bytesOut);
@@ -77,13 +81,15 @@ internal sealed class SocketChannel : IThreadPoolWorkItem
     /// <summary>Completes, never faulted, when the socket is disposed and the receiver has been notified.</summary>
     public Task Completion => _completion.Task;
 
+    private bool IsControlDue => _isPingDue || _isPongDue;
+
     public void Start(ISocketReceiver receiver)
     {
         switch (Interlocked.CompareExchange(ref _startState, Started, NotStarted))
         {
             case NotStarted:
                 if (_limits.KeepAlive is { } times)
-                    _stream.KeepAlive = new(times, _time, Ping, OnUnresponsive);
+                    _stream.KeepAlive = new(times, _time, ScheduleControl, OnUnresponsive);
                 _ = ReceiveAsync(receiver);
                 break;
             case ClosedBeforeStart:
@@ -138,9 +144,12 @@ internal sealed class SocketChannel : IThreadPoolWorkItem
 
     void IThreadPoolWorkItem.Execute() => _ = DrainAsync();
 
-    private void Ping()
+    private void ScheduleControl(ControlFrame frame)
     {
-        _isPingDue = true;
+        if (frame == ControlFrame.Ping)
+            _isPingDue = true;
+        else
+            _isPongDue = true;
         ScheduleDrain();
     }
 
@@ -162,13 +171,13 @@ internal sealed class SocketChannel : IThreadPoolWorkItem
         {
             do
             {
-                if (_isPingDue && !_closing)
-                    await SendPingAsync();
+                if (IsControlDue && !_closing)
+                    await SendControlAsync();
                 while (!_remoteClosed && _queue.TryDequeue(out LinkFrame frame))
                 {
                     // A ping does not wait behind the queue, which a slow line may never empty.
-                    if (_isPingDue)
-                        await SendPingAsync();
+                    if (IsControlDue)
+                        await SendControlAsync();
                     _stream.DeferFlush = !_queue.IsEmpty;
                     if (_seal is null)
                         await SendAsync(frame.Payload, frame.IsBinary);
@@ -187,7 +196,7 @@ internal sealed class SocketChannel : IThreadPoolWorkItem
 
                 Interlocked.Exchange(ref _draining, 0);
             }
-            while ((!_queue.IsEmpty || _closing || _isPingDue) && Interlocked.Exchange(ref _draining, 1) == 0);
+            while ((!_queue.IsEmpty || _closing || IsControlDue) && Interlocked.Exchange(ref _draining, 1) == 0);
         }
         catch (Exception e) when (ConnectionFault.Is(e))
         {
@@ -203,10 +212,15 @@ internal sealed class SocketChannel : IThreadPoolWorkItem
         WebSocketMessageFlags.EndOfMessage | WebSocketMessageFlags.DisableCompression,
         CancellationToken.None);
 
-    private ValueTask SendPingAsync()
+    private ValueTask SendControlAsync()
     {
-        _isPingDue = _stream.DeferFlush = false;
-        _stream.MakeNextMessageAPing();
+        // A ping is a sign of life too, so it replaces a pong.
+        ControlFrame frame = _isPingDue ? ControlFrame.Ping : ControlFrame.Pong;
+        if (frame == ControlFrame.Ping)
+            _isPingDue = false;
+        _isPongDue = false;
+        _stream.DeferFlush = false;
+        _stream.TurnNextMessageInto(frame);
         return SendAsync(ReadOnlyMemory<byte>.Empty, isBinary: true);
     }
 
@@ -267,6 +281,7 @@ internal sealed class SocketChannel : IThreadPoolWorkItem
         {
             await WindowAsync();
             MessageKind kind = await _reader.ReadAsync();
+            _stream.KeepAlive?.OnMessageEnded();
             switch (kind)
             {
                 case MessageKind.TooLarge:

@@ -24,6 +24,9 @@ internal sealed class RtcStackConnection : IRtcConnection, IPeerConnectionObserv
     /// <inheritdoc cref="PeerConnection.SentBytes" />
     public long SentBytes => _connection.SentBytes;
 
+    /// <inheritdoc cref="PeerConnection.PartialBytes" />
+    public long PartialBytes => _connection.PartialBytes;
+
     public ReadOnlyMemory<byte> LocalFingerprint => _connection.LocalFingerprint;
 
     public ReadOnlyMemory<byte> RemoteFingerprint => _channel is null ? default : _connection.RemoteFingerprint;

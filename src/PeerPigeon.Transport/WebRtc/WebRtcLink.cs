@@ -76,6 +76,8 @@ internal sealed class WebRtcLink : ILink, ILinkStatistics, IRenegotiable, IRoami
 
     public long UnsentBytes => _connection is RtcStackConnection own ? Math.Max(0, BytesOut - own.SentBytes) : 0;
 
+    public long FrameProgress => (_connection as RtcStackConnection)?.PartialBytes ?? 0;
+
     public bool KnowsUnsentBytes => _connection is RtcStackConnection;
 
     public long BytesIn => Interlocked.Read(ref _bytesIn);

@@ -23,6 +23,7 @@ internal sealed class ConnectionDriver : ITimed, IPeerSessionObserver
     private int _mLineIndex;
     private int _released;
     private long _submittedBytes;
+    private long _partialBytes;
     private volatile bool _isOver;
 
     /// <summary>Nothing happens before <see cref="SetLocalDescription"/>.</summary>
@@ -62,6 +63,9 @@ internal sealed class ConnectionDriver : ITimed, IPeerSessionObserver
 
     /// <summary>The path in use; null before one works.</summary>
     public PathStatus? Path => _path;
+
+    /// <inheritdoc cref="SctpAssociation.PartialBytes" />
+    public long PartialBytes => Volatile.Read(ref _partialBytes);
 
     /// <summary>Carries the datagrams for <see cref="IcePath.PacketRelay"/>; null if the connection has no such path.</summary>
     public RelayPath? Relay { get; private set; }
@@ -195,9 +199,10 @@ internal sealed class ConnectionDriver : ITimed, IPeerSessionObserver
         return _session?.Poll(now, datagram, out to) ?? 0;
     }
 
-    /// <summary>Publishes the acknowledged byte count to the send budget, once per engine loop iteration.</summary>
-    public void PublishSendState()
+    /// <summary>Publishes the byte counts for other threads, once per engine loop iteration.</summary>
+    public void PublishByteCounts()
     {
+        Volatile.Write(ref _partialBytes, _session?.PartialBytes ?? 0);
         _budget.SentBytes = _session?.SentBytes ?? 0;
         long waiting = _session is { } session ? session.BufferedBytes + (session.BufferedMessages * SendBudget.MessageCost) : 0;
         if (_budget.Settle(_submittedBytes - waiting) && !_isOver)
@@ -244,7 +249,7 @@ internal sealed class ConnectionDriver : ITimed, IPeerSessionObserver
         Relay?.Dispose();
         _pendingChannels.Clear();
         _isOver = true;
-        PublishSendState();
+        PublishByteCounts();
         _budget.End();
     }
 

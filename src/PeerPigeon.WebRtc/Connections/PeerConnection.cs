@@ -38,6 +38,9 @@ public sealed class PeerConnection : IDisposable
     /// <inheritdoc cref="SendBudget.SentBytes" />
     internal long SentBytes => _budget.SentBytes;
 
+    /// <inheritdoc cref="ConnectionDriver.PartialBytes" />
+    internal long PartialBytes => Driver.PartialBytes;
+
     /// <summary>Sends refused because <see cref="RtcOptions.SendLimit"/> was reached.</summary>
     public long FullSends => Interlocked.Read(ref _fullSends);
 

@@ -67,6 +67,9 @@ internal sealed class PeerSession : IRecordSink, IDisposable
     /// <summary>Bytes of payload that were put into packets, retransmissions not counted.</summary>
     public long SentBytes => _channels?.Association.Statistics.BytesSent ?? 0;
 
+    /// <inheritdoc cref="SctpAssociation.PartialBytes" />
+    public long PartialBytes => _channels?.Association.PartialBytes ?? 0;
+
     /// <summary>Messages queued or not yet acknowledged.</summary>
     public int BufferedMessages => _channels?.Association.BufferedMessages ?? 0;
 

@@ -409,7 +409,7 @@ internal sealed class RtcEngine : IDatagramSink, IIceServerHost, IAsyncDisposabl
                 connection.EndReceive(_now);
                 if (!_sender.TryDrain(_now, connection))
                     MarkDirty(connection);
-                connection.PublishSendState();
+                connection.PublishByteCounts();
                 connection.PublishPath(_now);
             }
             catch (Exception e) when (e is not OutOfMemoryException)

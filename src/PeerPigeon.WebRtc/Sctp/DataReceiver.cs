@@ -12,6 +12,9 @@ internal sealed class DataReceiver(
 {
     private readonly MessageReassembler _assembly = new(options, context, window, streams);
 
+    /// <inheritdoc cref="MessageReassembler.Length" />
+    public int PartialBytes => _assembly.Length;
+
     /// <summary>Takes a chunk with data: <code>TSN 4 | stream 2 | sequence number 2 | payload protocol 4 | payload</code></summary>
     public void OnData(byte flags, ReadOnlySpan<byte> body)
     {

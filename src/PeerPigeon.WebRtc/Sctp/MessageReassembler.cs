@@ -11,6 +11,9 @@ internal sealed class MessageReassembler(SctpOptions options, AssociationContext
     private bool _hasBegun;
     private int _usualLength;
 
+    /// <summary>The bytes of the message that has begun.</summary>
+    public int Length => _length;
+
     /// <summary>Takes the next chunk in sequence.</summary>
     /// <param name="owned">The same bytes as an array, if it may be handed over without a copy.</param>
     public void Take(in ReceivedChunk chunk, ReadOnlySpan<byte> payload, byte[]? owned)

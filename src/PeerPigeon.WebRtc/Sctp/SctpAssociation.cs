@@ -80,6 +80,9 @@ internal sealed class SctpAssociation
 
     public SctpProgress Progress => new(_sender.Sent, _received);
 
+    /// <summary>The bytes so far of the message that is partly sent, and of the one that is partly received.</summary>
+    public long PartialBytes => (long)(_queue.Current?.Fragmented ?? 0) + _receiver.PartialBytes;
+
     /// <summary>Fills <paramref name="packet"/> with a path probe or its echo, outside of congestion control.</summary>
     /// <returns>Its length; 0 unless the association is open.</returns>
     public int WriteProbe(byte chunkType, in PathProbe probe, Span<byte> packet)

@@ -16,6 +16,8 @@ internal sealed class FakeRoamingLink(FakeLink link) : ILink, IRoamingLink
 
     public TimeSpan QueueDelay { get; set; }
 
+    public long FrameProgress { get; set; }
+
     public PeerId Local => link.Local;
 
     public PeerId Remote => link.Remote;

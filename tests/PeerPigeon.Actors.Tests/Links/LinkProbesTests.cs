@@ -2,7 +2,7 @@ using PeerPigeon.Actors.Links;
 
 namespace PeerPigeon.Actors.Tests;
 
-/// <summary>A probe must not close a link that is moving to another path.</summary>
+/// <summary>A probe must not close a link that is slow, or is moving to another path.</summary>
 public sealed class LinkProbesTests
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(2);
@@ -56,6 +56,22 @@ public sealed class LinkProbesTests
 
         Assert.Equal(1, reports);
         Assert.Empty(_bench.Ends);
+    }
+
+    [Theory, InlineData(false, 30), InlineData(true, 1)]
+    public void Probe_waits_while_a_large_frame_advances_and_a_minute_longer_unless_the_neighbour_has_left_the_hub(bool hasLeftHub, int timeouts)
+    {
+        _probes.Probe(hasLeftHub);
+        for (var packet = 1; packet <= 50; packet++)
+        {
+            _link.FrameProgress = packet;
+            _bench.Clock.Advance(Timeout);
+        }
+
+        _bench.Clock.Advance((timeouts - 1) * Timeout);
+        Assert.Empty(_bench.Ends);
+        _bench.Clock.Advance(Timeout);
+        Assert.Single(_bench.Ends);
     }
 
     [Fact]

@@ -240,6 +240,29 @@ public sealed class DirectLinkTests
         await atB.Closed.InTime();
     }
 
+    [Fact, Trait("Category", "Long")]
+    public async Task Frame_that_takes_longer_than_the_keep_alive_timeout_arrives()
+    {
+        var quick = new DirectLinkOptions { KeepAliveInterval = TimeSpan.FromSeconds(1), KeepAliveTimeout = TimeSpan.FromSeconds(5) };
+        await using var pair = new DirectPair(quick, quick);
+        await using var relay = await Relay.StartAsync(pair.TransportB);
+        (ILink a, ILink b) = await pair.OpenAsync(tamper: offer => Read(offer) is var o ? (o with
+        {
+            Urls = [relay.Towards(o.Urls[0])]
+        }).ToJson() : offer);
+        Inbox atA = new(), atB = new();
+        a.Start(atA);
+        b.Start(atB);
+        relay.SlowDown();
+
+        a.TrySend(new(new byte[100_000], IsBinary: true));
+
+        await Guard.Until(() => b.FrameProgress != 0);
+        Assert.Equal(100_000, (await atB.Next()).Payload.Length);
+        Assert.Equal(0, b.FrameProgress);
+        Assert.False(atA.Closed.IsCompleted);
+    }
+
     [Fact]
     public async Task Pings_between_frames_are_not_delivered_and_damage_none()
     {

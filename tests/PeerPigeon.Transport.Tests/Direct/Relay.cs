@@ -3,7 +3,7 @@ using System.Net.Sockets;
 
 namespace PeerPigeon.Transport.Tests;
 
-/// <summary>A TCP relay in front of a listener, which can reset its connections or swallow what they carry.</summary>
+/// <summary>A TCP relay in front of a listener, which can reset its connections, or slow or swallow what they carry.</summary>
 internal sealed class Relay : IAsyncDisposable
 {
     private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
@@ -11,6 +11,7 @@ internal sealed class Relay : IAsyncDisposable
     private readonly CancellationTokenSource _stop = new();
     private readonly int _target;
     private volatile bool _swallows;
+    private volatile bool _isSlow;
     private Task _accepting = Task.CompletedTask;
 
     private Relay(int target) => _target = target;
@@ -27,6 +28,9 @@ internal sealed class Relay : IAsyncDisposable
     public Uri Towards(Uri url) => new UriBuilder(url) { Port = ((IPEndPoint)_listener.LocalEndpoint).Port }.Uri;
 
     public void Swallow() => _swallows = true;
+
+    /// <summary>Passes on 10 kB a second.</summary>
+    public void SlowDown() => _isSlow = true;
 
     /// <summary>Like a killed process: the connection ends without a close frame.</summary>
     public void Reset()
@@ -73,6 +77,15 @@ internal sealed class Relay : IAsyncDisposable
         }
     }
 
+    private static async Task SendSlowlyAsync(Socket to, byte[] bytes)
+    {
+        foreach (byte[] packet in bytes.Chunk(1000))
+        {
+            await to.SendAsync(packet);
+            await Task.Delay(100);
+        }
+    }
+
     private async Task PumpAsync(Socket from, Socket to)
     {
         byte[] buffer = new byte[16 * 1024];
@@ -80,7 +93,9 @@ internal sealed class Relay : IAsyncDisposable
         {
             for (int count; (count = await from.ReceiveAsync(buffer)) > 0;)
             {
-                if (!_swallows)
+                if (_isSlow)
+                    await SendSlowlyAsync(to, buffer[..count]);
+                else if (!_swallows)
                     await to.SendAsync(buffer.AsMemory(0, count));
             }
         }

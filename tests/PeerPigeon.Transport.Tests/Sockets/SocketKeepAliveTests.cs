@@ -3,12 +3,13 @@ namespace PeerPigeon.Transport.Tests;
 public sealed class SocketKeepAliveTests : IDisposable
 {
     private readonly VirtualTime _time = new();
-    private readonly List<double> _pings = [];
+    private readonly List<double> _pings = [], _pongs = [];
     private readonly SocketKeepAlive _keepAlive;
     private bool _answers = true;
     private double? _diedAt;
 
-    public SocketKeepAliveTests() => _keepAlive = new(new(TimeSpan.FromSeconds(50), TimeSpan.FromSeconds(7)), _time, OnPing, () => _diedAt = Now);
+    public SocketKeepAliveTests() =>
+        _keepAlive = new(new(TimeSpan.FromSeconds(50), TimeSpan.FromSeconds(7)), _time, OnSend, () => _diedAt = Now);
 
     private double Now => _time.GetElapsedTime(0).TotalSeconds;
 
@@ -57,17 +58,40 @@ public sealed class SocketKeepAliveTests : IDisposable
             Pass(30);
             _keepAlive.OnSending();
             Pass(0.5);
-            _keepAlive.OnReceived();
+            _keepAlive.OnReceived(bytes: 1000);
+            _keepAlive.OnMessageEnded();
         }
 
         Assert.Empty(_pings);
+        Assert.Empty(_pongs);
     }
 
-    private void OnPing()
+    [Fact]
+    public void Message_that_arrives_slowly_causes_a_pong_every_second()
     {
+        for (var read = 0; read < 8; read++)
+        {
+            _keepAlive.OnReceived(bytes: 1400);
+            Pass(0.5);
+        }
+
+        _keepAlive.OnMessageEnded();
+        Pass(120);
+
+        Assert.Equal([1, 2, 3], _pongs);
+    }
+
+    private void OnSend(ControlFrame frame)
+    {
+        if (frame == ControlFrame.Pong)
+        {
+            _pongs.Add(Now);
+            return;
+        }
+
         _pings.Add(Now);
         if (_answers)
-            _keepAlive.OnReceived();
+            _keepAlive.OnReceived(bytes: 2);
     }
 
     private void Pass(double seconds) => _time.Advance(TimeSpan.FromSeconds(seconds));

@@ -45,6 +45,19 @@ public sealed class SctpTransferTests
     }
 
     [Fact]
+    public void Both_ends_count_partial_bytes_only_during_a_large_message()
+    {
+        SctpWire wire = SctpWire.Connected(seed: 1);
+        SctpAssociation sender = wire.Left.Association, receiver = wire.Right.Association;
+
+        sender.TrySend(wire.Now, 0, 53, new byte[250_000]);
+
+        Assert.True(wire.RunUntil(() => sender.PartialBytes > 0 && receiver.PartialBytes > 0, 1_000_000));
+        Assert.True(wire.RunUntil(() => wire.Right.Messages.Count == 1, 60_000_000));
+        Assert.Equal((0, 0), (sender.PartialBytes, receiver.PartialBytes));
+    }
+
+    [Fact]
     public void Packets_in_flight_to_a_browser_are_limited_to_its_socket_buffer_plus_the_path()
     {
         var rules = new SctpOptions();
