@@ -7,7 +7,7 @@ internal sealed class Cleanup(Maintenance maintenance, OutboxEnvironment environ
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(15);
 
-    private readonly Dictionary<MaintenanceTask, long> _finishedAt = [];
+    private readonly Dictionary<MaintenanceTask, long> _completeAsOf = [];
 
     private TimeProvider Time => environment.Time;
 
@@ -23,13 +23,15 @@ internal sealed class Cleanup(Maintenance maintenance, OutboxEnvironment environ
 
         Task RunIfDueAsync(MaintenanceTask task, Func<DbContext, CancellationToken, Task<bool>> runSome)
         {
-            bool isDue = !_finishedAt.TryGetValue(task, out long last) || Time.GetElapsedTime(last) >= Interval;
+            bool isDue = !_completeAsOf.TryGetValue(task, out long last) || Time.GetElapsedTime(last) >= Interval;
             return isDue ? maintenance.RunWholeAsync(task, db, RunSomeAsync, stop) : Task.CompletedTask;
 
             async Task RunSomeAsync()
             {
+                // What expires while the task runs is left for the next run, so the interval counts from the start.
+                long startedAt = Time.GetTimestamp();
                 if (!await runSome(db, stop))
-                    _finishedAt[task] = Time.GetTimestamp();
+                    _completeAsOf[task] = startedAt;
             }
         }
     }
