@@ -77,6 +77,7 @@ internal sealed class Relay : IAsyncDisposable
         }
     }
 
+    // The delay is the line's rate. It is real time, because a virtual clock would race with the reads of real sockets.
     private static async Task SendSlowlyAsync(Socket to, byte[] bytes)
     {
         foreach (byte[] packet in bytes.Chunk(1000))
