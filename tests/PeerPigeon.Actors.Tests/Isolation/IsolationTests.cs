@@ -11,9 +11,9 @@ public sealed partial class IsolationTests
     /// <summary>The seeds in <c>ISOLATION_SEEDS</c>, such as 7 or 1-300.</summary>
     public static TheoryData<int> SeedRange()
     {
-        // In seed 210, a peer switches while a watcher's value is on its way to the loop.
+        // In seed 210, a peer switches while a watcher's value is on its way to the loop. In 741069, one returns during a check's read.
         if (Environment.GetEnvironmentVariable("ISOLATION_SEEDS") is not { } seeds)
-            return [1, 2, 3, 4, 210];
+            return [1, 2, 3, 4, 210, 741069];
         int[] range = [.. seeds.Split('-').Select(seed => int.Parse(seed, CultureInfo.InvariantCulture))];
         return [.. Enumerable.Range(range[0], range[^1] - range[0] + 1)];
     }

@@ -69,10 +69,16 @@ internal sealed class Watchers
         return string.Join(' ', documents);
     }
 
+    // A condition that has held is not evaluated again, because its read takes time in which the peer can change networks.
     private bool Eventually(int seconds, Func<bool> condition)
     {
-        for (var i = 0; i < 10 && !condition(); i++)
+        for (var i = 0; i < 10; i++)
+        {
+            if (condition())
+                return true;
             _world.Advance(TimeSpan.FromSeconds(seconds / 10.0));
+        }
+
         return condition();
     }
 
