@@ -8,7 +8,7 @@ namespace PeerPigeon.Benchmarks;
 /// <summary>A JetStream stream in files that deletes acknowledged messages, with a durable pull consumer.</summary>
 internal sealed class JetStreamClient(string url, QueueProduct product) : QueueClient
 {
-    private const string Subject = "orders", EventSubject = "events", WideSubject = "wide", FailingSubject = "orders.failing";
+    private const string Subject = "orders", EventSubject = "events", WideSubject = "wide", FailingSubject = "failing", OwnTopics = "topics";
 
     private readonly NatsClient _nats = NatsClients.Create(url, usesNewtonsoft: product == QueueProduct.JetStreamMatched);
     private INatsJSContext _streams = null!;
@@ -30,11 +30,10 @@ internal sealed class JetStreamClient(string url, QueueProduct product) : QueueC
             return;
         }
 
-        // A work-queue stream requires an acknowledgement for each message.
-        StreamConfigRetention retention = AcknowledgesBatches ? StreamConfigRetention.Interest : StreamConfigRetention.Workqueue;
-        StreamConfig config = new(Subject, [Subject, $"{Subject}.*"]) { Storage = StreamConfigStorage.File, Retention = retention };
-        await _streams.CreateStreamAsync(config);
-        await StartConsumerAsync(Subject, Receiver);
+        // Each load has its own stream, so that one with many subjects cannot slow the others.
+        await StartQueueAsync(OwnTopics, $"{OwnTopics}.*");
+        await StartQueueAsync(FailingSubject, FailingSubject);
+        await StartQueueAsync(Subject, Subject);
     }
 
     protected override async Task SubscribeAsync(string subscriber, QueueLoad load)
@@ -49,12 +48,7 @@ internal sealed class JetStreamClient(string url, QueueProduct product) : QueueC
     {
         NatsJSPubOpts? options = load is QueueLoad.Keyed or QueueLoad.KeyedWork ? new() { MsgId = NextKey() } : null;
         _lastStream = StreamOf(load);
-        string subject = load switch
-        {
-            QueueLoad.FailingWork => FailingSubject,
-            QueueLoad.WorkWithOwnTopics => $"{Subject}.{NextKey()}",
-            _ => _lastStream,
-        };
+        string subject = load == QueueLoad.WorkWithOwnTopics ? $"{OwnTopics}.{NextKey()}" : _lastStream;
         (await _streams.PublishAsync(subject, load == QueueLoad.LargeWork ? LargeMessage : Message, opts: options)).EnsureSuccess();
     }
 
@@ -65,8 +59,18 @@ internal sealed class JetStreamClient(string url, QueueProduct product) : QueueC
     {
         QueueLoad.Event => EventSubject,
         QueueLoad.WideEvent => WideSubject,
+        QueueLoad.FailingWork => FailingSubject,
+        QueueLoad.WorkWithOwnTopics => OwnTopics,
         _ => Subject,
     };
+
+    private async Task StartQueueAsync(string stream, string subject)
+    {
+        // A work-queue stream requires an acknowledgement for each message.
+        StreamConfigRetention retention = AcknowledgesBatches ? StreamConfigRetention.Interest : StreamConfigRetention.Workqueue;
+        await _streams.CreateStreamAsync(new StreamConfig(stream, [subject]) { Storage = StreamConfigStorage.File, Retention = retention });
+        await StartConsumerAsync(stream, Receiver);
+    }
 
     private async Task StartConsumerAsync(string stream, string name)
     {
