@@ -3,7 +3,7 @@ using Newtonsoft.Json.Linq;
 
 namespace PeerPigeon.Docs.Tests;
 
-/// <summary>Gets the OpenAPI document that a peer serves.</summary>
+/// <summary>Gets the OpenAPI document that a peer serves, with the routes that span a host's rooms.</summary>
 internal static class OpenApiFile
 {
     public static async Task<string> ReadAsync()
@@ -16,6 +16,9 @@ internal static class OpenApiFile
         {
             routes.MapOpenApi();
             api.Map(routes);
+
+            // The routes of a single room would only repeat the peer's. No request is served, so no room is needed.
+            ApiMapping.Map(routes, new AllRoomsApi(rooms: null!).Routes(), new RequestGuard(new NodeAccess(token: null), TimeProvider.System));
         });
         var document = (JObject)(await host.SendAsync("GET", "/openapi/v1.json", 200)).Body;
 
