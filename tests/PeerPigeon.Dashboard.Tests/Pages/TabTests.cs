@@ -263,6 +263,22 @@ public sealed class TabTests(Chromium chromium)
     }
 
     [BrowserFact]
+    public async Task Short_message_does_not_overtake_a_long_one()
+    {
+        await using DashboardRig stage = await DashboardRig.StartAsync(mesh: options => options.AllowGlobalFallback = false);
+        await stage.JoinAsync("gaming");
+        await Until.HoldsAsync(() => stage.Mesh.GetStatus().ConnectedCount == 1, "link");
+        await using CuttableProxy line = CuttableProxy.To(stage.Url, TimeSpan.FromMilliseconds(150));
+        await using BrowserPage look = await (await chromium.OpenAsync($"{line.Url}/messages")).AliveAsync();
+        ILocator field = look.Page.GetByLabel("Message", new() { Exact = true });
+
+        await field.FillAsync("first " + new string('x', 200_000));
+        await field.PressSequentiallyAsync("\nsecond\n");
+
+        await Assertions.Expect(look.Page.Locator("article > p")).ToContainTextAsync(["first", "second"]);
+    }
+
+    [BrowserFact]
     public async Task Keys_typed_after_Enter_begin_the_next_message_and_a_refused_one_stays()
     {
         await using DashboardRig stage = await DashboardRig.StartAsync(mesh: options => options.AllowGlobalFallback = false);
