@@ -45,11 +45,11 @@ public sealed class SubscriberRegistryTests() : EventSpec("peerpigeon.storage { 
     }
 
     [Fact]
-    public void First_start_of_thirty_subscribers_costs_at_most_four_times_the_traffic_of_plain_handlers()
+    public void First_start_of_thirty_subscribers_costs_at_most_three_and_a_half_times_the_traffic_of_plain_handlers()
     {
         long plain = MeasureFirstStart(subscribes: false);
 
-        Assert.InRange(MeasureFirstStart(subscribes: true), plain, 4 * plain);
+        Assert.InRange(MeasureFirstStart(subscribes: true), plain, plain * 7 / 2);
 
         static long MeasureFirstStart(bool subscribes)
         {

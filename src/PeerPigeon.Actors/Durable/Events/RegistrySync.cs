@@ -76,11 +76,12 @@ internal sealed class RegistrySync(QueueContext context, SubscriberRegistry regi
         _copies.TryAdd(0, new Copy(RegistrationSet.Empty));
 
         ILookup<long, MemberFact> present = _keepers.Where(member => !member.IsSuspected).ToLookup(_digests.Of);
+        RecognizeNewMembers(present);
         IGrouping<long, MemberFact>[] wanted = IsKeeper && context.Members.HasLinks ? [.. present.Where(IsWanted)] : [];
         Prune(present, wanted);
 
         // One new fetch runs at a time, because the other digests are often replaced meanwhile. An overdue one does not count.
-        foreach (IGrouping<long, MemberFact> sources in wanted.OrderByDescending(sources => (_fetches.ContainsKey(sources.Key), sources.Count())))
+        foreach (IGrouping<long, MemberFact> sources in wanted.OrderByDescending(PriorityOf))
         {
             if (_fetches.ContainsKey(sources.Key) || _fetches.Values.All(fetch => fetch.Attempts > 1))
                 Request(sources);
@@ -154,6 +155,20 @@ internal sealed class RegistrySync(QueueContext context, SubscriberRegistry regi
     private bool IsMerged(long digest) =>
         _copies.GetValueOrDefault(digest) is { } copy && (copy.RefusedFrom.Count == 0 || context.Clock.Now >= copy.RefusedAt + RosterWait);
 
+    // A new member announces only the entries that it wrote. If another member's copy has brought those, they need no fetch.
+    private void RecognizeNewMembers(ILookup<long, MemberFact> present)
+    {
+        foreach (IGrouping<long, MemberFact> sources in present.Where(sources => !_copies.ContainsKey(sources.Key)))
+        {
+            PeerId author = sources.First().Id;
+            RegistrationSet written = registry.Current.Entries.Values
+                .Where(entry => entry.Author.SameBytes(author))
+                .Aggregate(RegistrationSet.Empty, (set, entry) => set.With(entry));
+            if (written.Digest == sources.Key)
+                _copies[sources.Key] = new Copy(written);
+        }
+    }
+
     // An entry that its author may no longer send is accepted from a second member.
     private bool IsWanted(IGrouping<long, MemberFact> sources)
     {
@@ -163,6 +178,10 @@ internal sealed class RegistrySync(QueueContext context, SubscriberRegistry regi
             return true;
         return _publishes && !_hasReached && sources.Key != 0;
     }
+
+    // A neighbour's copy crosses only one link, and often includes the entries of distant members.
+    private (bool IsRunning, bool HasNeighbour, int Sources) PriorityOf(IGrouping<long, MemberFact> sources) =>
+        (_fetches.ContainsKey(sources.Key), sources.Any(member => context.Memory.Links.Find(member.Id) is not null), sources.Count());
 
     private void Prune(ILookup<long, MemberFact> present, IGrouping<long, MemberFact>[] wanted)
     {
