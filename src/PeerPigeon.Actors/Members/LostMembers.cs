@@ -48,16 +48,18 @@ internal sealed class LostMembers(MeshContext mesh, MemberList members, RollCall
             router.Tell(new NetworkRouterProtocol.Flood(Subtypes.Member, new MemberNotice.Suspect(peer, Incarnation: 0, Sequence: 1).ToJson()));
     }
 
-    /// <summary>Lets a leaf refute a suspicion that was raised while it had no link, unless it announces itself anyway.</summary>
-    public void RepeatSuspicion(MemberLink leaf)
+    /// <summary>Lets a new neighbour refute a suspicion that may never have reached it, unless it announces itself anyway.</summary>
+    /// <remarks>The suspicion of a linked member does not time out, so it would last until the next periodic announcement.</remarks>
+    public void RepeatSuspicion(MemberLink link)
     {
-        if (members.View.Find(leaf.Peer)?.Suspicion is null)
+        // A leaf that was cut off gets its uplink's announcement again, and hundreds of leaves must not all flood.
+        if (link.Role == LinkRole.Uplink || members.View.Find(link.Peer)?.Suspicion is null)
             return;
-        clock.Once(leaf, _rules.LinkGracePeriod, () =>
+        clock.Once((link, nameof(RepeatSuspicion)), _rules.LinkGracePeriod, () =>
         {
-            if (members.View.Find(leaf.Peer) is not { IsLinked: true, Suspicion: not null, Known: var known })
+            if (members.View.Find(link.Peer) is not { IsLinked: true, Suspicion: not null, Known: var known })
                 return;
-            var notice = new MemberNotice.Suspect(leaf.Peer, known.Incarnation, known.Sequence);
+            var notice = new MemberNotice.Suspect(link.Peer, known.Incarnation, known.Sequence);
             router.Tell(new NetworkRouterProtocol.Flood(Subtypes.Member, notice.ToJson()));
         });
     }

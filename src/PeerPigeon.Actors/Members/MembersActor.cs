@@ -274,10 +274,11 @@ internal sealed class MembersActor : UntypedActor, IWithTimers
         switch (link.Role)
         {
             case LinkRole.Peer: _sync.OnLinkUp(link); _leaveNotices.OnLinkUp(link); break;
-            case LinkRole.Leaf: _leaves.OnLinkUp(link); _lost.RepeatSuspicion(link); break;
+            case LinkRole.Leaf: _leaves.OnLinkUp(link); break;
             case LinkRole.Uplink: _uplinks.OnLinkUp(link); break;
         }
 
+        _lost.RepeatSuspicion(link);
         _progress.OnLinkUp();
         _own.HoldsRecords = !_uplinks.IsServed;
         _own.Arrive();

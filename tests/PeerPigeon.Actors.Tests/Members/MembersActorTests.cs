@@ -286,6 +286,20 @@ public sealed class MembersActorTests : IDisposable
     }
 
     [Fact]
+    public void New_neighbour_is_told_of_a_suspicion_that_it_has_not_refuted()
+    {
+        EcdsaPeerKey member = _bench.Key();
+        _bench.Link(_near);
+        _bench.Receive(member, Alive(), via: _near);
+        _bench.Receive(_bench.Key(), new MemberNotice.Suspect(member.Id, 1000, 1), via: _near);
+
+        _bench.Link(member.Id);
+        _bench.Advance(5);
+
+        Assert.Equal(new MemberNotice.Suspect(member.Id, 1000, 1), Assert.Single(_bench.SentNotices.OfType<MemberNotice.Suspect>()));
+    }
+
+    [Fact]
     public void Unresponsive_member_is_suspected()
     {
         EcdsaPeerKey silent = _bench.Key();
