@@ -86,10 +86,11 @@ internal sealed class NetworkLinks
         }
     }
 
-    /// <summary>Abandons all handshakes, and has each link close after it has sent its queue.</summary>
+    /// <summary>Abandons all handshakes, hands the neighbours over to each other, and has each link close after it has sent its queue.</summary>
     public void LeaveAll()
     {
         Decisions.Perform([.. Topology.Attempts.Select(peer => new TopologyEffect.Abandon(peer, LinkReasons.LeftNetwork))]);
+        Decisions.Perform(Topology.ChainNeighbours());
         foreach (PeerId peer in Topology.Links)
             Peers.Find(peer)!.Actor.Tell(new RemotePeerProtocol.LeaveLink());
     }

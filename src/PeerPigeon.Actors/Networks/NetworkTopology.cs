@@ -163,6 +163,8 @@ internal sealed class NetworkTopology
     public ImmutableArray<TopologyEffect> Decide(Func<PeerId, bool> isRelayed)
     {
         MonotonicTime now = Now;
+        if (IsPassive)
+            State = State with { Handovers = [] };      // peers that leave together must not link with each other
         if (_uplinks is null)
             return [.. _leaves.Expire(now), .. Apply(Topology.Decide(State, Rules, _random, now)), .. OfferWanted(now)];
 
@@ -250,6 +252,9 @@ internal sealed class NetworkTopology
         bool mayBeMember = _members.Contains(origin) || State.IsViewPartial;
         return mayBeMember && !HasLinkOrHandshake(origin) ? Apply(LinkSeeking.CatchUpWith(State, origin, Rules, Now)) : [];
     }
+
+    /// <inheritdoc cref="LinkShedding.ChainNeighbours" />
+    public ImmutableArray<TopologyEffect> ChainNeighbours() => LinkShedding.ChainNeighbours(State, _rules);
 
     public void Discovered(PeerId peer, ImmutableArray<string> capabilities, bool canLink)
     {

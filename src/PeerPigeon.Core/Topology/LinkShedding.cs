@@ -3,7 +3,7 @@ using PeerPigeon.Protocol;
 
 namespace PeerPigeon.Core;
 
-/// <summary>Selects and closes a link when the peer has more links than its limit.</summary>
+/// <summary>Gives up links without splitting the component: one when the peer is over its limit, and all when it leaves.</summary>
 internal static class LinkShedding
 {
     public static bool IsOverLimit(TopologyState state, TopologyRules rules) => state.Links.Count > rules.MaxPeers;
@@ -24,6 +24,19 @@ internal static class LinkShedding
         return state with { CrowdedSince = now };
     }
 
+    /// <summary>Asks the neighbours of a leaving peer to link in a chain, which replaces every path that led through it.</summary>
+    /// <remarks>The order of the ids would favour links between close ids, which split a large network into clusters.</remarks>
+    public static ImmutableArray<TopologyEffect> ChainNeighbours(TopologyState state, TopologyRules rules)
+    {
+        if (!rules.AutoDiscovery)
+            return [];
+        PeerId[] chain = [.. state.Links.Where(link => link.Value.IsOurs).OrderBy(link => link.Value.OpenedAt).Select(link => link.Key)];
+        ImmutableArray<TopologyEffect>.Builder effects = ImmutableArray.CreateBuilder<TopologyEffect>();
+        foreach ((PeerId one, PeerId next) in chain.Zip(chain.Skip(1)))
+            Introduce(one, next, effects);
+        return effects.DrainToImmutable();
+    }
+
     private static bool IsDue(TopologyState state, TopologyRules rules, MonotonicTime now) => now - state.CrowdedSince >= rules.ShedAfter;
 
     // Split the edge to the victim: the neighbour with the fewest links takes over our end. A legacy peer does not support handovers, so it gets a
@@ -37,12 +50,14 @@ internal static class LinkShedding
         }
 
         if (HandoverTarget(state, victim) is { } target)
-        {
-            effects.Add(new TopologyEffect.HandOver(victim, [target]));
-            effects.Add(new TopologyEffect.HandOver(target, [victim]));
-        }
-
+            Introduce(victim, target, effects);
         effects.Add(new TopologyEffect.Close(victim, LinkReasons.HandedOver, Notify: false));
+    }
+
+    private static void Introduce(PeerId one, PeerId other, ImmutableArray<TopologyEffect>.Builder effects)
+    {
+        effects.Add(new TopologyEffect.HandOver(one, [other]));
+        effects.Add(new TopologyEffect.HandOver(other, [one]));
     }
 
     private static PeerId? Victim(TopologyState state, TopologyRules rules, MonotonicTime now)
