@@ -40,7 +40,10 @@ internal abstract class InboxClaim(DbContext db, IEnumerable<InboxEntry> candida
     public virtual async Task ReadAsync(CancellationToken cancel)
     {
         Guid[] ids = Ids;
-        Stored = await db.AllRows<InboxKey>().Select(key => key.Id).Where(id => ids.Contains(id)).ToHashSetAsync(cancel);
+        IQueryable<Guid> found = db.AllRows<InboxKey>().Select(key => key.Id).Where(id => ids.Contains(id));
+
+        // Oracle's MySQL driver waits forever if a deadlock follows a result's first row. To sort by an expression, the server locks all rows first.
+        Stored = await found.OrderBy(id => id == Guid.Empty).ToHashSetAsync(cancel);
     }
 
     /// <summary>Inserts the own keys. Call it before the effect, so that another instance of the consumer waits here.</summary>
