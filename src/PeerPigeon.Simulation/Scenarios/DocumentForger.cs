@@ -39,7 +39,9 @@ internal sealed class DocumentForger
         if (!_peer.IsUp)
             return;
         SimulatedPeer victim = _scenario.Pick(members);
-        RawJson payload = new DocumentMessage(DocumentStep.Fetched, [], [], [Forge(victim)]).Encode();
+
+        // A partner validates the entries of an answer in any session, but drops a message that names none.
+        RawJson payload = new DocumentMessage(DocumentStep.Fetched, [], [], [Forge(victim)]) { Session = 1 }.Encode();
         Offered++;
         _peer.TellRouter(_peer.Home, new NetworkRouterProtocol.SendRouted(victim.Id, Subtypes.Dht, new RecordMessage.Documents(payload).Encode()));
     }
