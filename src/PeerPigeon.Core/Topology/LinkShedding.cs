@@ -25,7 +25,7 @@ internal static class LinkShedding
     }
 
     /// <summary>Asks the neighbours of a leaving peer to link in a chain, which replaces every path that led through it.</summary>
-    /// <remarks>The order of the ids would favour links between close ids, which split a large network into clusters.</remarks>
+    /// <remarks>The chain follows the age of the links. Ordering it by id would link close ids, which splits a large network into clusters.</remarks>
     public static ImmutableArray<TopologyEffect> ChainNeighbours(TopologyState state, TopologyRules rules)
     {
         if (!rules.AutoDiscovery)

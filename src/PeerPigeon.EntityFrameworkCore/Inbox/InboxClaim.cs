@@ -42,7 +42,8 @@ internal abstract class InboxClaim(DbContext db, IEnumerable<InboxEntry> candida
         Guid[] ids = Ids;
         IQueryable<Guid> found = db.AllRows<InboxKey>().Select(key => key.Id).Where(id => ids.Contains(id));
 
-        // Oracle's MySQL driver waits forever if a deadlock follows a result's first row. To sort by an expression, the server locks all rows first.
+        // Oracle's MySQL driver waits forever if a deadlock follows a result's first row.
+        // The order is irrelevant, but sorting by an expression makes the server lock all rows before it sends one.
         Stored = await found.OrderBy(id => id == Guid.Empty).ToHashSetAsync(cancel);
     }
 

@@ -14,7 +14,7 @@ public sealed class LeavingPeerTests
         using TestWorld world = new(Seeds.Of((ulong)seed));
         TestPeer[] peers = [.. Enumerable.Range(0, 8).Select(_ => world.AddPeer("team"))];
 
-        // A healed partition leaves few links between its halves. The offers that it has swallowed must time out first.
+        // A healed partition leaves few links between its halves. The offers that were lost in it must time out first.
         using (world.Partition(peers[..4]))
             world.Advance(TimeSpan.FromMinutes(1));
         world.WaitUntil(() => AreConnected(peers));
